@@ -16,11 +16,11 @@ import java.util.function.ToDoubleFunction;
  * processes. The ratio before the change also shows how much two equal brokers differ on the machine.
  * benchmarks/README.md describes the method.
  *
- * @param queues the number of queues to which the producer sends in turn
+ * @param queueCount the number of queues to which the producer sends in turn
  * @param rounds the number of rounds before the level is raised, and again afterwards
  * @param durationFactor the factor by which durations are multiplied
  */
-record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rounds, double durationFactor) {
+record AccountingBenchmark(Path workDirectory, int basePort, int queueCount, int rounds, double durationFactor) {
 
     private static final int FEATURE_LEVEL_WITHOUT_ACCOUNTING = 15;
     private static final String TOPIC = "accounting";
@@ -35,7 +35,7 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
     private static final int WARM_UP_ROUNDS = 10;
 
     /** The unmeasured rounds after the level is raised, in which the subject's log replaces its older entries. */
-    private static final int SETTLING_ROUNDS = 3;
+    private static final int UNMEASURED_ROUNDS_AFTER_UPGRADE = 3;
 
     /** The threads that run the accounting: the applier counts the bytes, and retention computes the backlogs. */
     private static final List<String> ACCOUNTING_THREADS = List.of("raft-applier", "housekeeping", "log-retention");
@@ -48,10 +48,10 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
     private record Run(
             double messagesPerSecond, double clientCpuMicros, double serverCpuMicros, double accountingCpuMicros) {}
 
-    private record Round(Run control, Run subject) {
+    private record Round(Run controlBrokerRun, Run upgradedBrokerRun) {
 
         double subjectToControlRatio(ToDoubleFunction<Run> metric) {
-            return metric.applyAsDouble(subject) / metric.applyAsDouble(control);
+            return metric.applyAsDouble(upgradedBrokerRun) / metric.applyAsDouble(controlBrokerRun);
         }
     }
 
@@ -64,7 +64,7 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
                 LoadedBroker subject = new LoadedBroker("subject", raised)) {
             before = measure(control, subject, WARM_UP_ROUNDS, false);
             raised.runCli("raft", "features", "--raise");
-            after = measure(control, subject, SETTLING_ROUNDS, true);
+            after = measure(control, subject, UNMEASURED_ROUNDS_AFTER_UPGRADE, true);
         }
         printSummary("messages/s", before, after, Run::messagesPerSecond);
         printSummary("client CPU microseconds per message", before, after, Run::clientCpuMicros);
@@ -101,8 +101,8 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
 
     /** Prints the figure for both brokers, and returns the median ratio of subject to control. */
     private static double printPhase(String phase, List<Round> rounds, ToDoubleFunction<Run> metric) {
-        printMedianAndRange(phase + ", control", rounds, round -> metric.applyAsDouble(round.control));
-        printMedianAndRange(phase + ", subject", rounds, round -> metric.applyAsDouble(round.subject));
+        printMedianAndRange(phase + ", control", rounds, round -> metric.applyAsDouble(round.controlBrokerRun));
+        printMedianAndRange(phase + ", subject", rounds, round -> metric.applyAsDouble(round.upgradedBrokerRun));
         return printMedianAndRange(phase + ", ratio", rounds, round -> round.subjectToControlRatio(metric));
     }
 
@@ -133,7 +133,7 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
             cluster.capFeatureLevel(FEATURE_LEVEL_WITHOUT_ACCOUNTING);
             cluster.start(Map.of("ARGOSY_RAFT_MAX_BYTES", "4GiB"));
             driver = cluster.openDriver();
-            driver.createTopic(TOPIC, queues);
+            driver.createTopic(TOPIC, queueCount);
             sender = driver.sender();
         }
 
@@ -155,7 +155,7 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
                     cluster.resourceUsageMeter().startInterval();
             LoadGenerator load = LoadGenerator.start(
                     LoadGenerator.LoadProfile.unthrottled(
-                            new SendTargetSelector(List.of(TOPIC), queues, true), BODY_BYTES, 1, 0),
+                            new SendTargetSelector(List.of(TOPIC), queueCount, true), BODY_BYTES, 1, 0),
                     List.of(sender),
                     statistics);
             DeadlineSleeper.sleepSeconds(ROUND_SECONDS * durationFactor);

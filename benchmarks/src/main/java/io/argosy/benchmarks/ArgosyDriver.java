@@ -44,7 +44,7 @@ import java.util.function.Consumer;
  */
 final class ArgosyDriver implements Driver {
 
-    private static final Set<String> OPTIONS = Set.of(
+    private static final Set<String> SUPPORTED_OPTIONS = Set.of(
             "lingerMillis",
             "batchBytes",
             "batchMessages",
@@ -74,8 +74,8 @@ final class ArgosyDriver implements Driver {
 
     ArgosyDriver(Setup setup) {
         for (String option : setup.options().keySet()) {
-            if (!OPTIONS.contains(option)) {
-                throw new IllegalArgumentException("no option " + option + "; there are " + OPTIONS);
+            if (!SUPPORTED_OPTIONS.contains(option)) {
+                throw new IllegalArgumentException("no option " + option + "; there are " + SUPPORTED_OPTIONS);
             }
         }
         this.setup = setup;
@@ -209,7 +209,7 @@ final class ArgosyDriver implements Driver {
             implements Sender {
 
         /** The number of message groups (ordering keys) over which FIFO messages are spread in round-robin order. */
-        private static final int MESSAGE_GROUPS = 1000;
+        private static final int MESSAGE_GROUP_COUNT = 1000;
 
         private static final Duration DELAY = Duration.ofMinutes(1);
 
@@ -232,7 +232,7 @@ final class ArgosyDriver implements Driver {
                 case NORMAL, TRANSACTION -> Message.of(topic, body);
                 case FIFO ->
                     Message.builder(topic, body)
-                            .messageGroup("group-" + Math.floorMod(sentCount.getAndIncrement(), MESSAGE_GROUPS))
+                            .messageGroup("group-" + Math.floorMod(sentCount.getAndIncrement(), MESSAGE_GROUP_COUNT))
                             .build();
                 case DELAY -> Message.builder(topic, body).deliverAfter(DELAY).build();
             };
@@ -376,10 +376,10 @@ final class ArgosyDriver implements Driver {
 
     @Override
     public int leader(String topic) {
-        return leader();
+        return leaderReplicaId();
     }
 
-    private int leader() {
+    private int leaderReplicaId() {
         for (ClusterDescription.Group group : client.describeCluster().groups()) {
             if (group.leaderId().isPresent()) {
                 return group.leaderId().get();
@@ -400,7 +400,7 @@ final class ArgosyDriver implements Driver {
             return Optional.empty();
         }
         Map<String, Double> metrics =
-                ReplicaMetricsScraper.read(List.of(ports.split(",", -1)).get(leader() - 1));
+                ReplicaMetricsScraper.read(List.of(ports.split(",", -1)).get(leaderReplicaId() - 1));
         return Optional.of(new LogWrites(
                 metrics.getOrDefault("argosy_publish_total", 0.0),
                 metrics.getOrDefault("argosy_publish_bytes_total", 0.0),

@@ -35,7 +35,7 @@ final class BacklogImpactBenchmark {
                 BenchmarkContext.LoadMeasurement calm = context.measure(published);
                 LongAdder drained = new LongAdder();
                 context.printProgress("draining");
-                consumers = context.consume(fill.target(), true, body -> drained.increment());
+                consumers = context.startConsumers(fill.target(), true, body -> drained.increment());
                 awaitFirstMessage(drained);
                 DeadlineSleeper.sleepSeconds(DRAIN_WARM_UP_SECONDS);
                 long before = drained.sum();
@@ -44,17 +44,18 @@ final class BacklogImpactBenchmark {
                 long read = drained.sum() - before;
                 double seconds = (System.nanoTime() - startNanos) / 1e9;
                 BenchmarkResult result = new BenchmarkResult()
-                        .with(draining.intervals(), paced.bodyBytes())
-                        .with(draining.latencies());
+                        .withMetric(draining.intervals(), paced.bodyBytes())
+                        .withMetric(draining.latencies());
                 double calmMicros = calm.latencies().getValueAtPercentile(99) / 1e3;
                 double drainMicros = draining.latencies().getValueAtPercentile(99) / 1e3;
-                result.with("p99CalmMicros", calmMicros);
-                result.with("p99DrainMicros", drainMicros);
-                result.with("p99Ratio", drainMicros / calmMicros);
-                result.with("drainPerSecond", read / seconds);
-                result.with("publishPerSecond", draining.intervals().total().rate());
-                result.with("drainedToTheEnd", drained.sum() >= filled.completedCount() ? 1 : 0);
-                result.with("backlogGigabytes", (double) filled.completedCount() * fill.bodyBytes() / 1e9);
+                result.withMetric("p99CalmMicros", calmMicros);
+                result.withMetric("p99DrainMicros", drainMicros);
+                result.withMetric("p99Ratio", drainMicros / calmMicros);
+                result.withMetric("drainPerSecond", read / seconds);
+                result.withMetric(
+                        "publishPerSecond", draining.intervals().total().rate());
+                result.withMetric("drainedToTheEnd", drained.sum() >= filled.completedCount() ? 1 : 0);
+                result.withMetric("backlogGigabytes", (double) filled.completedCount() * fill.bodyBytes() / 1e9);
                 return result.withMemory(context.meter().residentMebibytes());
             } finally {
                 consumers.close();

@@ -33,7 +33,7 @@ final class BacklogReadBenchmark {
                     "%,12.0f/s, the first message after %,.0f ms%s",
                     drained.measurements.rate(),
                     drained.firstMessageMillis,
-                    drained.measurements.isUndisturbed() ? "" : "  noisy");
+                    drained.measurements.hasLowExternalCpuLoad() ? "" : "  noisy");
             // The first read of the topic only warms up the client, so it is not reported unless it is the only read.
             if (i > 1 || times == 1) {
                 slices.add(drained.measurements);
@@ -41,11 +41,11 @@ final class BacklogReadBenchmark {
             }
         }
         return new BenchmarkResult()
-                .with(slices, fill.bodyBytes())
-                .with(
+                .withMetric(slices, fill.bodyBytes())
+                .withMetric(
                         "firstMessageMillis",
                         first.isEmpty() ? 0 : MedianAndRange.of(first).median())
-                .with("failures", (double) counters.failedCount())
+                .withMetric("failures", (double) counters.failedCount())
                 .withMemory(context.meter().residentMebibytes());
     }
 
@@ -62,7 +62,7 @@ final class BacklogReadBenchmark {
         CountDownLatch done = new CountDownLatch(1);
         AtomicLong counted = new AtomicLong();
         long startNanos = System.nanoTime();
-        Closeable consumer = context.consume(target, true, body -> {
+        Closeable consumer = context.startConsumers(target, true, body -> {
             received.increment();
             if (begun.getCount() > 0) {
                 begun.countDown();

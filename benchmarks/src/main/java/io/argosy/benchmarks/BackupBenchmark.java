@@ -100,9 +100,10 @@ final class BackupBenchmark {
                 cluster.deleteStandby();
             }
         }
-        summarize("replay per replica, MB/s", replays, ReplicaReplay::megabytesPerSecond);
-        summarize("peak memory after a tenth of the replay, MiB", replays, ReplicaReplay::peakMebibytesAtTenPercent);
-        summarize("peak memory after the whole replay, MiB", replays, ReplicaReplay::peakMebibytesAtEnd);
+        printMedianAndRange("replay per replica, MB/s", replays, ReplicaReplay::megabytesPerSecond);
+        printMedianAndRange(
+                "peak memory after a tenth of the replay, MiB", replays, ReplicaReplay::peakMebibytesAtTenPercent);
+        printMedianAndRange("peak memory after the whole replay, MiB", replays, ReplicaReplay::peakMebibytesAtEnd);
     }
 
     private record ReplicaReplay(
@@ -148,19 +149,19 @@ final class BackupBenchmark {
                     "round %d: command %.1f s, first send %.1f s, lost %.1f s",
                     round, failover.promoteCommandSeconds, failover.firstSendSeconds, failover.dataLossSeconds);
         }
-        summarize("promote command, s", failovers, Failover::promoteCommandSeconds);
-        summarize("from its start to the first acknowledged send, s", failovers, Failover::firstSendSeconds);
-        summarize("from the last restored entry to the kill, s", failovers, Failover::dataLossSeconds);
+        printMedianAndRange("promote command, s", failovers, Failover::promoteCommandSeconds);
+        printMedianAndRange("from its start to the first acknowledged send, s", failovers, Failover::firstSendSeconds);
+        printMedianAndRange("from the last restored entry to the kill, s", failovers, Failover::dataLossSeconds);
     }
 
     private Failover measureFailover() throws Exception {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE, REPLICAS)) {
             cluster.enableBackup();
             cluster.startStandby(LOG_SIZE);
-            await("the standby", () -> isStandbyWithin(cluster, Integer.MAX_VALUE));
+            await("the standby", () -> isStandbyLagWithin(cluster, Integer.MAX_VALUE));
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
                 DeadlineSleeper.sleepSeconds(STANDBY_FOLLOW_SECONDS * durationAndSizeFactor);
-                await("the standby to catch up", () -> isStandbyWithin(cluster, STANDBY_LAG_SECONDS_MAX));
+                await("the standby to catch up", () -> isStandbyLagWithin(cluster, STANDBY_LAG_SECONDS_MAX));
                 cluster.killPrimary();
                 Instant killed = Instant.now();
                 load.stop();
@@ -185,7 +186,7 @@ final class BackupBenchmark {
         }
     }
 
-    private static boolean isStandbyWithin(BackupBenchmarkCluster cluster, int lagSeconds) throws Exception {
+    private static boolean isStandbyLagWithin(BackupBenchmarkCluster cluster, int lagSeconds) throws Exception {
         for (int replica = 1; replica <= REPLICAS; replica++) {
             Optional<ReplayProgress> progress = cluster.standbyProgress(replica).filter(ReplayProgress::isFollowing);
             if (progress.isEmpty() || progress.get().lagSeconds() > lagSeconds) {
@@ -212,7 +213,7 @@ final class BackupBenchmark {
         }
     }
 
-    static <T> void summarize(String name, List<T> rounds, ToDoubleFunction<T> metric) {
+    static <T> void printMedianAndRange(String name, List<T> rounds, ToDoubleFunction<T> metric) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(metric).boxed().toList());
         print("%s: median %.1f, range %.1f to %.1f", name, values.median(), values.min(), values.max());

@@ -1,7 +1,7 @@
 package io.argosy.benchmarks;
 
 import static io.argosy.benchmarks.BackupBenchmark.print;
-import static io.argosy.benchmarks.BackupBenchmark.summarize;
+import static io.argosy.benchmarks.BackupBenchmark.printMedianAndRange;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -25,30 +25,30 @@ final class BackupLatencyBenchmark {
     private static final int WARM_UP_ROUNDS = 22;
 
     /** The unmeasured start of a turn, in which the log cache fills and the first uploads begin. */
-    private static final double LEAD_IN_SECONDS = 0.7;
+    private static final double UNMEASURED_LEAD_IN_SECONDS = 0.7;
 
-    private static final double TURN_SECONDS = 2.3;
+    private static final double MEASUREMENT_SECONDS = 2.3;
 
     /** The number of bootstrap samples from which the confidence interval is taken. */
-    private static final int RESAMPLES = 1000;
+    private static final int BOOTSTRAP_SAMPLE_COUNT = 1000;
 
     /** The rounds that are discarded after the backup was enabled or disabled, which makes the JVMs recompile code. */
     private static final int SETTLING_ROUNDS = 2;
 
-    private record Side(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load) {}
+    private record LoadedCluster(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load) {}
 
     /**
      * @param cpuStealRatio the part of the machine's CPU time that its hypervisor withheld
      * @param lagSeconds the backup lag at the end of the turn, which shows whether the backup kept up
      */
-    private record Turn(
-            Histogram latencyNanos, double leaderSecondsPerGigabyte, double cpuStealRatio, double lagSeconds) {
+    private record Measurement(
+            Histogram latencyNanos, double leaderCpuSecondsPerGigabyte, double cpuStealRatio, double lagSeconds) {
         double percentileMillis(double percentile) {
             return latencyNanos.getValueAtPercentile(percentile) / 1e6;
         }
     }
 
-    private record Round(Turn withBackup, Turn withoutBackup) {
+    private record Round(Measurement withBackup, Measurement withoutBackup) {
         double p99ChangePercent() {
             return 100 * (withBackup.percentileMillis(99) / withoutBackup.percentileMillis(99) - 1);
         }
@@ -73,8 +73,8 @@ final class BackupLatencyBenchmark {
             second.enableBackup();
             try (BackupBenchmarkLoad firstLoad = new BackupBenchmarkLoad(first);
                     BackupBenchmarkLoad secondLoad = new BackupBenchmarkLoad(second)) {
-                Side one = new Side(first, firstLoad);
-                Side other = new Side(second, secondLoad);
+                LoadedCluster one = new LoadedCluster(first, firstLoad);
+                LoadedCluster other = new LoadedCluster(second, secondLoad);
                 warmUp(one, other, WARM_UP_ROUNDS);
                 // An election during the warm-up is harmless.
                 first.primary().awaitLeader();
@@ -90,21 +90,21 @@ final class BackupLatencyBenchmark {
         printSummary();
     }
 
-    private void warmUp(Side one, Side other, int roundCount) throws Exception {
+    private void warmUp(LoadedCluster one, LoadedCluster other, int roundCount) throws Exception {
         for (int i = 0; i < 2 * roundCount; i++) {
             BackupBenchmarkLoad load = (i % 2 == 0 ? one : other).load;
             load.start(megabytesPerSecond);
-            DeadlineSleeper.sleepSeconds((LEAD_IN_SECONDS + TURN_SECONDS) * durationFactor);
+            DeadlineSleeper.sleepSeconds((UNMEASURED_LEAD_IN_SECONDS + MEASUREMENT_SECONDS) * durationFactor);
             load.finish();
         }
     }
 
-    private void measure(Side withBackup, Side withoutBackup, int roundCount) throws Exception {
+    private void measure(LoadedCluster withBackup, LoadedCluster withoutBackup, int roundCount) throws Exception {
         warmUp(withBackup, withoutBackup, SETTLING_ROUNDS);
         for (int i = 0; i < roundCount; i++) {
             boolean backupFirst = random.nextBoolean();
-            Turn first = measureTurn(backupFirst ? withBackup : withoutBackup);
-            Turn second = measureTurn(backupFirst ? withoutBackup : withBackup);
+            Measurement first = measureCluster(backupFirst ? withBackup : withoutBackup);
+            Measurement second = measureCluster(backupFirst ? withoutBackup : withBackup);
             Round round = backupFirst ? new Round(first, second) : new Round(second, first);
             rounds.add(round);
             print(
@@ -118,14 +118,14 @@ final class BackupLatencyBenchmark {
         }
     }
 
-    private Turn measureTurn(Side side) throws Exception {
+    private Measurement measureCluster(LoadedCluster side) throws Exception {
         ScriptedCluster servers = side.cluster.primary();
         side.load.start(megabytesPerSecond);
-        DeadlineSleeper.sleepSeconds(LEAD_IN_SECONDS * durationFactor);
+        DeadlineSleeper.sleepSeconds(UNMEASURED_LEAD_IN_SECONDS * durationFactor);
         ResourceUsageMeter.OpenInterval interval = servers.resourceUsageMeter().startInterval();
         long before = side.load.acknowledgedCount();
         side.load.takeLatencies();
-        DeadlineSleeper.sleepSeconds(TURN_SECONDS * durationFactor);
+        DeadlineSleeper.sleepSeconds(MEASUREMENT_SECONDS * durationFactor);
         side.load.finish();
         Histogram nanos = newHistogram();
         nanos.add(side.load.takeLatencies());
@@ -133,7 +133,7 @@ final class BackupLatencyBenchmark {
         IntervalMeasurements used = interval.end(messages, 0);
         // This call fails if the leader has changed or the backup has a gap.
         double lagSeconds = side.cluster.leaderMetric("argosy_backup_lag_seconds");
-        return new Turn(
+        return new Measurement(
                 nanos,
                 used.cpuByServer().getOrDefault(servers.leaderName(), 0.0)
                         * 1e9
@@ -150,44 +150,45 @@ final class BackupLatencyBenchmark {
     private void printSummary() {
         printVariantSummary("with backup", Round::withBackup);
         printVariantSummary("without backup", Round::withoutBackup);
-        summarize("backup lag at the end of a turn, s", rounds, round -> round.withBackup.lagSeconds);
-        summarize("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
+        printMedianAndRange("backup lag at the end of a turn, s", rounds, round -> round.withBackup.lagSeconds);
+        printMedianAndRange("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
         print(
                 "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
                 combinedP99Millis(rounds, Round::withBackup),
                 combinedP99Millis(rounds, Round::withoutBackup),
-                changePercent(rounds));
-        double[] changes = Stream.generate(this::resample)
-                .limit(RESAMPLES)
-                .mapToDouble(BackupLatencyBenchmark::changePercent)
+                combinedP99ChangePercent(rounds));
+        double[] changes = Stream.generate(this::drawBootstrapSample)
+                .limit(BOOTSTRAP_SAMPLE_COUNT)
+                .mapToDouble(BackupLatencyBenchmark::combinedP99ChangePercent)
                 .sorted()
                 .toArray();
         print(
                 "90 %% confidence interval of that change: %+.0f %% to %+.0f %%",
-                changes[RESAMPLES / 20], changes[RESAMPLES - 1 - RESAMPLES / 20]);
+                changes[BOOTSTRAP_SAMPLE_COUNT / 20],
+                changes[BOOTSTRAP_SAMPLE_COUNT - 1 - BOOTSTRAP_SAMPLE_COUNT / 20]);
     }
 
     /** Draws as many rounds as were measured, with replacement. */
-    private List<Round> resample() {
+    private List<Round> drawBootstrapSample() {
         return random.ints(rounds.size(), 0, rounds.size())
                 .mapToObj(rounds::get)
                 .toList();
     }
 
-    private static double changePercent(List<Round> rounds) {
+    private static double combinedP99ChangePercent(List<Round> rounds) {
         return 100
                 * (combinedP99Millis(rounds, Round::withBackup) / combinedP99Millis(rounds, Round::withoutBackup) - 1);
     }
 
-    private void printVariantSummary(String name, Function<Round, Turn> side) {
-        List<Turn> turns = rounds.stream().map(side).toList();
-        summarize("send p50 " + name + ", ms", turns, turn -> turn.percentileMillis(50));
-        summarize("send p99 " + name + ", ms", turns, turn -> turn.percentileMillis(99));
-        summarize("leader CPU seconds per GB " + name, turns, Turn::leaderSecondsPerGigabyte);
-        summarize("steal time " + name + ", %", turns, turn -> 100 * turn.cpuStealRatio);
+    private void printVariantSummary(String name, Function<Round, Measurement> side) {
+        List<Measurement> turns = rounds.stream().map(side).toList();
+        printMedianAndRange("send p50 " + name + ", ms", turns, turn -> turn.percentileMillis(50));
+        printMedianAndRange("send p99 " + name + ", ms", turns, turn -> turn.percentileMillis(99));
+        printMedianAndRange("leader CPU seconds per GB " + name, turns, Measurement::leaderCpuSecondsPerGigabyte);
+        printMedianAndRange("steal time " + name + ", %", turns, turn -> 100 * turn.cpuStealRatio);
     }
 
-    private static double combinedP99Millis(List<Round> rounds, Function<Round, Turn> side) {
+    private static double combinedP99Millis(List<Round> rounds, Function<Round, Measurement> side) {
         Histogram nanos = newHistogram();
         rounds.forEach(round -> nanos.add(side.apply(round).latencyNanos));
         return nanos.getValueAtPercentile(99) / 1e6;

@@ -37,7 +37,8 @@ final class BenchBacklogImpactCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        double free = Files.getFileStore(benchmarkOptions.serversDirectory()).getUsableSpace() / BYTES_PER_GIGABYTE;
+        double free =
+                Files.getFileStore(benchmarkOptions.directoryOnServerDisk()).getUsableSpace() / BYTES_PER_GIGABYTE;
         double gigabytes = backlogGigabytes > 0
                 ? backlogGigabytes
                 : Math.min(BACKLOG_GIGABYTES_MAX, free * FREE_DISK_FRACTION / REPLICAS);

@@ -18,7 +18,7 @@ final class BenchIdleCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        benchmarkOptions.requirePids();
+        benchmarkOptions.requireServerPids();
         LoadGenerator.LoadProfile profile = LoadGenerator.LoadProfile.unthrottled(
                 topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), 1, inFlight);
         return benchmarkOptions.run(topicOptions.parameters(), on -> new IdleUsageBenchmark(on).run(profile));

@@ -29,29 +29,29 @@ final class BenchMachineLimitsCommand extends BaseBenchmarkCommand {
         Duration time =
                 benchmarkOptions.timing().measurementDuration().dividedBy(8).plusSeconds(1);
         BenchmarkResult result = new BenchmarkResult();
-        result.with("memcpyGigabytesPerSecond", measureCopyRate(time) / 1e9);
-        result.with("loopbackMegabytesPerSecond", GrpcLoopbackBenchmark.bytesPerSecond(time) / 1e6);
+        result.withMetric("memcpyGigabytesPerSecond", measureCopyRate(time) / 1e9);
+        result.withMetric("loopbackMegabytesPerSecond", GrpcLoopbackBenchmark.bytesPerSecond(time) / 1e6);
         DiskWriteBenchmark.DiskResult small =
                 DiskWriteBenchmark.measure(folder, SMALL_WRITE_BYTES, 1, WriteMode.WRITTEN_BEFORE, time);
-        result.with("fsyncsPerSecond", small.fsyncsPerSecond());
-        result.with("fsyncP50Micros", fsyncMicros(small, 50));
-        result.with("fsyncP99Micros", fsyncMicros(small, 99));
+        result.withMetric("fsyncsPerSecond", small.fsyncsPerSecond());
+        result.withMetric("fsyncP50Micros", fsyncMicros(small, 50));
+        result.withMetric("fsyncP99Micros", fsyncMicros(small, 99));
         DiskWriteBenchmark.DiskResult growing =
                 DiskWriteBenchmark.measure(folder, SMALL_WRITE_BYTES, 1, WriteMode.NEW, time);
-        result.with("growingFsyncP50Micros", fsyncMicros(growing, 50));
+        result.withMetric("growingFsyncP50Micros", fsyncMicros(growing, 50));
         DiskWriteBenchmark.DiskResult large =
                 DiskWriteBenchmark.measure(folder, LARGE_WRITE_BYTES, 1, WriteMode.WRITTEN_BEFORE, time);
-        result.with("diskMegabytesPerSecond", large.writerBytesPerSecond() / 1e6);
+        result.withMetric("diskMegabytesPerSecond", large.writerBytesPerSecond() / 1e6);
         DiskWriteBenchmark.DiskResult three =
                 DiskWriteBenchmark.measure(folder, BATCH_BYTES, 3, WriteMode.WRITTEN_BEFORE, time);
-        result.with("threeWritersMegabytesPerSecond", three.writerBytesPerSecond() / 1e6);
-        result.with("threeWritersFsyncP99Micros", fsyncMicros(three, 99));
-        result.with(
+        result.withMetric("threeWritersMegabytesPerSecond", three.writerBytesPerSecond() / 1e6);
+        result.withMetric("threeWritersFsyncP99Micros", fsyncMicros(three, 99));
+        result.withMetric(
                 "growingThreeWritersMegabytesPerSecond",
                 DiskWriteBenchmark.measure(folder, BATCH_BYTES, 3, WriteMode.NEW, time)
                                 .writerBytesPerSecond()
                         / 1e6);
-        benchmarkOptions.report(Map.of(), benchmarkOptions.timing(), result);
+        benchmarkOptions.printAndSaveResult(Map.of(), benchmarkOptions.timing(), result);
         return 0;
     }
 

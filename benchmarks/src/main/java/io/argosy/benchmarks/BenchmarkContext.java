@@ -17,7 +17,7 @@ record BenchmarkContext(
         Driver driver,
         ResourceUsageMeter meter,
         WarmUpAndMeasureTimes timing,
-        Optional<NodeControlScript> control,
+        Optional<NodeControlScript> nodeControlScript,
         List<String> topics)
         implements AutoCloseable {
 
@@ -38,7 +38,8 @@ record BenchmarkContext(
     }
 
     /** Starts consuming each topic of {@code target} in a new consumer group; see {@link Driver#consumer}. */
-    Closeable consume(SendTargetSelector target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
+    Closeable startConsumers(SendTargetSelector target, boolean fromStart, Consumer<ByteBuffer> receiver)
+            throws Exception {
         Closeable all = () -> {};
         try {
             for (String topic : target.topics()) {
@@ -99,7 +100,7 @@ record BenchmarkContext(
             } finally {
                 load.stop();
             }
-            load.requireAcknowledged();
+            load.requireAnyMessageAcknowledged();
             return measured;
         }
     }
@@ -124,7 +125,7 @@ record BenchmarkContext(
         Histogram all = new Histogram(3);
         long startNanos = System.nanoTime();
         counters.takeLatencies();
-        while (slices.quietSeconds() < timing.measurementDuration().toNanos() / 1e9 - 0.01
+        while (slices.undisturbedSeconds() < timing.measurementDuration().toNanos() / 1e9 - 0.01
                 && System.nanoTime() - startNanos
                         < timing.durationMax().toNanos()
                                 - timing.intervalDuration().toNanos() / 2) {
@@ -138,7 +139,7 @@ record BenchmarkContext(
             Histogram latencies = counters.takeLatencies();
             slices.add(slice);
             all.add(latencies);
-            if (slice.isUndisturbed()) {
+            if (slice.hasLowExternalCpuLoad()) {
                 quiet.add(latencies);
             }
             printProgress(
@@ -152,12 +153,12 @@ record BenchmarkContext(
                                     latencies.getValueAtPercentile(50) / 1e3,
                                     latencies.getValueAtPercentile(99) / 1e3),
                     slice.failures() == 0 ? "" : "  failed " + slice.failures(),
-                    slice.isUndisturbed()
+                    slice.hasLowExternalCpuLoad()
                             ? ""
                             : String.format(
                                     Locale.ROOT, "  noisy: others had %.0f %%", slice.externalCpuShare() * 100));
         }
-        return new LoadMeasurement(slices, slices.hasQuietInterval() ? quiet : all);
+        return new LoadMeasurement(slices, slices.hasUndisturbedInterval() ? quiet : all);
     }
 
     void printProgress(String format, Object... arguments) {

@@ -30,8 +30,9 @@ final class BenchmarkDocsGenerator {
         Map<Path, String> pages = new LinkedHashMap<>();
         for (DocumentationLanguage language : DocumentationLanguage.values()) {
             ComparisonTables tables = new ComparisonTables(results, language);
-            Path readme = root.resolve(language.pick("README.md", "README_zh.md"));
-            Path page = root.resolve(language.pick("docs/reference/benchmarks.md", "docs/zh/reference/benchmarks.md"));
+            Path readme = root.resolve(language.selectTranslation("README.md", "README_zh.md"));
+            Path page = root.resolve(
+                    language.selectTranslation("docs/reference/benchmarks.md", "docs/zh/reference/benchmarks.md"));
             pages.put(readme, replaceGenerated(readme, tables.formatSummaryTable()));
             pages.put(page, replaceGenerated(page, tables.allTables()));
         }

@@ -159,13 +159,13 @@ final class BenchmarkOptions {
                                 + " neither their CPU and memory use nor other load on the machine");
             }
             BenchmarkResult result = measurement.measure(context);
-            report(parameters, timing, result);
+            printAndSaveResult(parameters, timing, result);
         }
         return 0;
     }
 
     /** Prints a result, and appends it to the results file if one was given. */
-    void report(Map<String, String> parameters, WarmUpAndMeasureTimes timing, BenchmarkResult result)
+    void printAndSaveResult(Map<String, String> parameters, WarmUpAndMeasureTimes timing, BenchmarkResult result)
             throws IOException {
         BenchmarkResultLine line = new BenchmarkResultLine(
                 command.name(), labels, Instant.now(), driver, options, parameters, timing, result);
@@ -177,7 +177,7 @@ final class BenchmarkOptions {
     }
 
     ResourceUsageMeter resourceUsageMeter() {
-        return new ResourceUsageMeter(pids());
+        return new ResourceUsageMeter(findPidDirectory());
     }
 
     WarmUpAndMeasureTimes timing() {
@@ -206,8 +206,8 @@ final class BenchmarkOptions {
     }
 
     /** Fails with a usage error without the servers' PIDs, which are needed to measure CPU and memory use. */
-    void requirePids() {
-        if (pids().isEmpty()) {
+    void requireServerPids() {
+        if (findPidDirectory().isEmpty()) {
             throw usageError(
                     "--pids is required: pass the directory with a NAME.pid file for each server, such as the --dir of"
                             + " scripts/cluster.sh");
@@ -225,11 +225,11 @@ final class BenchmarkOptions {
     }
 
     /** Returns the directory of the PID files, assumed to be on the servers' disk, or else the working directory. */
-    Path serversDirectory() {
-        return pids().orElse(Path.of("."));
+    Path directoryOnServerDisk() {
+        return findPidDirectory().orElse(Path.of("."));
     }
 
-    private Optional<Path> pids() {
+    private Optional<Path> findPidDirectory() {
         if (pidDirectory != null && !Files.isDirectory(pidDirectory)) {
             throw usageError("--pids: there is no directory " + pidDirectory);
         }

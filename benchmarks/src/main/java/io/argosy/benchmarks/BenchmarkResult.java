@@ -14,59 +14,60 @@ final class BenchmarkResult {
     private Optional<Histogram> histogram = Optional.empty();
     private Optional<MeasurementSeries> intervals = Optional.empty();
 
-    BenchmarkResult with(String metric, double value) {
+    BenchmarkResult withMetric(String metric, double value) {
         metrics.put(metric, value);
         return this;
     }
 
     /** Adds the throughput, CPU use and failure count of the given measurements to this result. */
-    BenchmarkResult with(MeasurementSeries measured, int bodyBytes) {
+    BenchmarkResult withMetric(MeasurementSeries measured, int bodyBytes) {
         intervals = Optional.of(measured);
         IntervalMeasurements total = measured.total();
-        with("messagesPerSecond", total.rate());
-        with("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
-        double[] rates = measured.countedIntervals().stream()
+        withMetric("messagesPerSecond", total.rate());
+        withMetric("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
+        double[] rates = measured.undisturbedIntervalsOrAll().stream()
                 .mapToDouble(IntervalMeasurements::rate)
                 .sorted()
                 .toArray();
-        with("slowestSlicePerSecond", rates[0]);
-        with("fastestSlicePerSecond", rates[rates.length - 1]);
+        withMetric("slowestSlicePerSecond", rates[0]);
+        withMetric("fastestSlicePerSecond", rates[rates.length - 1]);
         boolean serversKnown = !total.cpuByServer().isEmpty();
         if (total.messages() > 0) {
             if (serversKnown) {
-                with("cpuSecondsPerMillion", (total.clientCpu() + total.totalServerCpu()) * 1e6 / total.messages());
+                withMetric(
+                        "cpuSecondsPerMillion", (total.clientCpu() + total.totalServerCpu()) * 1e6 / total.messages());
             }
-            with("clientCpuSecondsPerMillion", total.clientCpu() * 1e6 / total.messages());
+            withMetric("clientCpuSecondsPerMillion", total.clientCpu() * 1e6 / total.messages());
         }
-        with("clientCores", total.clientCpu() / total.seconds());
+        withMetric("clientCores", total.clientCpu() / total.seconds());
         if (serversKnown) {
-            with("serverCores", total.totalServerCpu() / total.seconds());
+            withMetric("serverCores", total.totalServerCpu() / total.seconds());
         }
-        total.cpuByServer().forEach((name, used) -> with("cores." + name, used / total.seconds()));
-        with("othersCores", (total.otherProcessesCpu() + total.stolenCpu()) / total.seconds());
-        with("countedSeconds", total.seconds());
-        return with("failures", (double) measured.failures());
+        total.cpuByServer().forEach((name, used) -> withMetric("cores." + name, used / total.seconds()));
+        withMetric("othersCores", (total.otherProcessesCpu() + total.stolenCpu()) / total.seconds());
+        withMetric("countedSeconds", total.seconds());
+        return withMetric("failures", (double) measured.failures());
     }
 
     /** Adds latency percentiles from a histogram in nanoseconds. */
-    BenchmarkResult with(Histogram nanos) {
+    BenchmarkResult withMetric(Histogram nanos) {
         histogram = Optional.of(nanos);
-        with("p50Micros", nanos.getValueAtPercentile(50) / 1e3);
-        with("p90Micros", nanos.getValueAtPercentile(90) / 1e3);
-        with("p99Micros", nanos.getValueAtPercentile(99) / 1e3);
-        with("p999Micros", nanos.getValueAtPercentile(99.9) / 1e3);
-        return with("maxMicros", nanos.getMaxValue() / 1e3);
+        withMetric("p50Micros", nanos.getValueAtPercentile(50) / 1e3);
+        withMetric("p90Micros", nanos.getValueAtPercentile(90) / 1e3);
+        withMetric("p99Micros", nanos.getValueAtPercentile(99) / 1e3);
+        withMetric("p999Micros", nanos.getValueAtPercentile(99.9) / 1e3);
+        return withMetric("maxMicros", nanos.getMaxValue() / 1e3);
     }
 
     BenchmarkResult withMemory(Map<String, Double> residentMebibytes) {
-        residentMebibytes.forEach((name, mebibytes) -> with("residentMiB." + name, mebibytes));
-        residentMebibytes.values().stream().reduce(Double::sum).ifPresent(sum -> with("residentMiB", sum));
+        residentMebibytes.forEach((name, mebibytes) -> withMetric("residentMiB." + name, mebibytes));
+        residentMebibytes.values().stream().reduce(Double::sum).ifPresent(sum -> withMetric("residentMiB", sum));
         return this;
     }
 
     /** Adds the largest resident memory of any server, or 0 if the servers are unknown. */
     BenchmarkResult withLargestMemory(String metric, Map<String, Double> residentMebibytes) {
-        return with(metric, residentMebibytes.values().stream().reduce(0.0, Math::max));
+        return withMetric(metric, residentMebibytes.values().stream().reduce(0.0, Math::max));
     }
 
     Optional<MeasurementSeries> intervals() {

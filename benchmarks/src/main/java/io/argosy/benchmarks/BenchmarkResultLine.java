@@ -33,8 +33,8 @@ record BenchmarkResultLine(
         line.put("wantedSeconds", timing.measurementDuration().toMillis() / 1e3);
         line.put("processors", Runtime.getRuntime().availableProcessors());
         result.intervals()
-                .ifPresent(
-                        slices -> line.put("slicesQuiet", slices.quietCount()).put("slices", slices.count()));
+                .ifPresent(slices -> line.put("slicesQuiet", slices.undisturbedIntervalCount())
+                        .put("slices", slices.count()));
         ObjectNode figures = line.putObject("figures");
         result.metrics.forEach((name, value) -> figures.put(name, rounded(value)));
         result.encodedHistogram().ifPresent(text -> line.put("latencies", text));
@@ -50,7 +50,8 @@ record BenchmarkResultLine(
                         Locale.ROOT,
                         "%-32s %18s%n",
                         "quiet slices",
-                        slices.quietCount() + "/" + slices.count() + (slices.hasQuietInterval() ? "" : " NOISY"))));
+                        slices.undisturbedIntervalCount() + "/" + slices.count()
+                                + (slices.hasUndisturbedInterval() ? "" : " NOISY"))));
         return text.toString();
     }
 

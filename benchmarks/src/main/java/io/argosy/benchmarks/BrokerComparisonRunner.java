@@ -1,11 +1,11 @@
 package io.argosy.benchmarks;
 
 import static io.argosy.benchmarks.ComparisonResultLine.ARGOSY;
-import static io.argosy.benchmarks.ComparisonResultLine.BASELINE;
-import static io.argosy.benchmarks.ComparisonResultLine.FEW_QUEUES;
 import static io.argosy.benchmarks.ComparisonResultLine.KAFKA;
 import static io.argosy.benchmarks.ComparisonResultLine.MACHINE;
 import static io.argosy.benchmarks.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.ComparisonResultLine.SYSTEM_ARGOSY_BASELINE;
+import static io.argosy.benchmarks.ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES;
 
 import io.argosy.benchmarks.ComparisonResultLine.Kind;
 import java.io.IOException;
@@ -69,8 +69,8 @@ final class BrokerComparisonRunner {
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.ofSeconds(20, 30);
 
-    private static final Map<String, String> ARGOSY_BATCHING = Map.of("lingerMillis", "5");
-    private static final Map<String, String> KAFKA_BATCHING =
+    private static final Map<String, String> ARGOSY_BATCHING_OPTIONS = Map.of("lingerMillis", "5");
+    private static final Map<String, String> KAFKA_BATCHING_OPTIONS =
             Map.of("lingerMillis", "20", "batchBytes", "262144", "assign", "true", "receiveBufferBytes", "-1");
 
     private final Map<String, ComparedSystem> systems;
@@ -102,7 +102,7 @@ final class BrokerComparisonRunner {
             measureLatency();
         }
         stop(ComparisonWorkload.LATENCY, KAFKA);
-        stop(ComparisonWorkload.LATENCY, BASELINE);
+        stop(ComparisonWorkload.LATENCY, SYSTEM_ARGOSY_BASELINE);
         if (parts.contains(Part.REMOTING)) {
             measureSingleSends();
         }
@@ -115,54 +115,65 @@ final class BrokerComparisonRunner {
 
     private void measureThroughput() throws IOException, InterruptedException {
         ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_1K;
-        runInterleaved(row, List.of(batchedCandidate(ARGOSY), batchedCandidate(KAFKA)), (candidate, round) -> {
-            warmUp(row, candidate);
-            if (round > 0 && candidate.name.equals(ARGOSY)) {
-                measureDisk(round);
-            }
-            produce(row, candidate, round, 10);
-        });
+        runInterleaved(
+                row,
+                List.of(candidateWithBatchedWorkload(ARGOSY), candidateWithBatchedWorkload(KAFKA)),
+                (candidate, round) -> {
+                    warmUp(row, candidate);
+                    if (round > 0 && candidate.name.equals(ARGOSY)) {
+                        measureDisk(round);
+                    }
+                    warmUpAndMeasureProducing(row, candidate, round, 10);
+                });
         List<Candidate> small = new ArrayList<>();
         for (String name : List.of(ARGOSY, KAFKA)) {
             small.add(new Candidate(
-                    name, system(name), batchedCandidate(name).workload.withBodyBytes(100), SHORT_WARM_UP));
+                    name,
+                    system(name),
+                    candidateWithBatchedWorkload(name).workload.withBodyBytes(100),
+                    SHORT_WARM_UP));
         }
         runInterleaved(ComparisonWorkload.THROUGHPUT_100, small, (candidate, round) -> {
-            warmUp(ComparisonWorkload.THROUGHPUT_100, batchedCandidate(candidate.name));
-            produce(ComparisonWorkload.THROUGHPUT_100, candidate, round, 8);
+            warmUp(ComparisonWorkload.THROUGHPUT_100, candidateWithBatchedWorkload(candidate.name));
+            warmUpAndMeasureProducing(ComparisonWorkload.THROUGHPUT_100, candidate, round, 8);
         });
     }
 
     /** Returns the workload of batched 1 KiB messages, which is also the first warm-up after a system starts. */
-    private Candidate batchedCandidate(String name) {
+    private Candidate candidateWithBatchedWorkload(String name) {
         return name.equals(KAFKA)
-                ? new Candidate(name, system(name), Workload.of(KAFKA, KAFKA_BATCHING, "batched", 64), KAFKA_WARM_UP)
+                ? new Candidate(
+                        name, system(name), Workload.of(KAFKA, KAFKA_BATCHING_OPTIONS, "batched", 64), KAFKA_WARM_UP)
                 : new Candidate(
-                        name, system(name), Workload.of(ARGOSY, ARGOSY_BATCHING, "batched", 64), ARGOSY_WARM_UP);
+                        name,
+                        system(name),
+                        Workload.of(ARGOSY, ARGOSY_BATCHING_OPTIONS, "batched", 64),
+                        ARGOSY_WARM_UP);
     }
 
     private void measureLatency() throws IOException, InterruptedException {
         List<Candidate> candidates = new ArrayList<>();
         // Kafka runs first, so that the large topic from its throughput test is deleted early. That frees disk space
         // for BASELINE, the second Argosy version that this one is compared with.
-        for (String name : List.of(KAFKA, ARGOSY, BASELINE)) {
+        for (String name : List.of(KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE)) {
             if (systems.containsKey(name)) {
                 // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
                 // without lingering.
                 Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
-                Workload paced = Workload.of(batchedCandidate(name).workload.driver(), options, "paced", 4)
+                Workload paced = Workload.of(
+                                candidateWithBatchedWorkload(name).workload.driver(), options, "paced", 4)
                         .withRate(2000);
                 candidates.add(new Candidate(name, system(name), paced, SHORT_WARM_UP));
             }
         }
         runInterleaved(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
-            Candidate batched = batchedCandidate(candidate.name);
+            Candidate batched = candidateWithBatchedWorkload(candidate.name);
             warmUp(ComparisonWorkload.LATENCY, batched);
             if (round == 0) {
                 candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
                 candidate.system.awaitIdle();
             }
-            produce(ComparisonWorkload.LATENCY, candidate, round, 6);
+            warmUpAndMeasureProducing(ComparisonWorkload.LATENCY, candidate, round, 6);
             Workload backlog = Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4);
             measureDrain(candidate, backlog, round);
         });
@@ -174,9 +185,9 @@ final class BrokerComparisonRunner {
      */
     private void measureDrain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
         ComparedSystem system = paced.system;
-        system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scaleFactor)));
+        system.run(LoadWorkerRequest.fillBacklog(backlog, (long) (BACKLOG_MESSAGES * settings.scaleFactor)));
         system.awaitIdle();
-        measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
+        measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drainBacklog(backlog));
         var request = LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5));
         measure(ComparisonWorkload.LATENCY_DURING_DRAIN, paced, round, request);
         system.run(LoadWorkerRequest.deleteTopic(backlog));
@@ -191,20 +202,21 @@ final class BrokerComparisonRunner {
                 List.of(
                         new Candidate(ARGOSY, system(ARGOSY), single, WarmUpPolicy.ofSeconds(60, 90)),
                         new Candidate(ROCKETMQ, system(ROCKETMQ), single, WarmUpPolicy.ofSeconds(130, 160))),
-                (candidate, round) -> produce(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
+                (candidate, round) -> warmUpAndMeasureProducing(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
     }
 
     private void measureManyQueues() throws IOException, InterruptedException {
-        Workload many = Workload.of(ARGOSY, ARGOSY_BATCHING, "many", 50_000).toEveryQueue();
-        Workload few = Workload.of(ARGOSY, ARGOSY_BATCHING, "few", 8).toEveryQueue();
+        Workload many =
+                Workload.of(ARGOSY, ARGOSY_BATCHING_OPTIONS, "many", 50_000).toEveryQueue();
+        Workload few = Workload.of(ARGOSY, ARGOSY_BATCHING_OPTIONS, "few", 8).toEveryQueue();
         runInterleaved(
                 ComparisonWorkload.MANY_QUEUES,
                 List.of(
                         new Candidate(ARGOSY, system(ARGOSY), many, WarmUpPolicy.ofSeconds(30, 45)),
-                        new Candidate(FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15))),
+                        new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15))),
                 (candidate, round) -> {
-                    warmUp(ComparisonWorkload.MANY_QUEUES, batchedCandidate(ARGOSY));
-                    produce(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
+                    warmUp(ComparisonWorkload.MANY_QUEUES, candidateWithBatchedWorkload(ARGOSY));
+                    warmUpAndMeasureProducing(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
                 });
     }
 
@@ -230,12 +242,12 @@ final class BrokerComparisonRunner {
         // A system that failed repeatedly may be broken, so the next workload starts a new cluster.
         for (Candidate candidate : candidates) {
             if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
-                stop(row, candidate.name.equals(FEW_QUEUES) ? ARGOSY : candidate.name);
+                stop(row, candidate.name.equals(SYSTEM_ARGOSY_FEW_QUEUES) ? ARGOSY : candidate.name);
             }
         }
     }
 
-    private void produce(ComparisonWorkload row, Candidate candidate, int round, double seconds)
+    private void warmUpAndMeasureProducing(ComparisonWorkload row, Candidate candidate, int round, double seconds)
             throws IOException, InterruptedException {
         warmUp(row, candidate);
         if (round > 0) {
@@ -250,7 +262,7 @@ final class BrokerComparisonRunner {
         Map<String, Double> metrics = new HashMap<>(candidate.system.run(request));
         double deferredSeconds = candidate.system.awaitIdle();
         metrics.put(
-                ComparisonMetricNames.DEFERRED_CPU,
+                ComparisonMetricNames.SERVER_CPU_AFTER_RUN,
                 deferredSeconds * 1e6 / Objects.requireNonNull(metrics.get(ComparisonMetricNames.MESSAGES)));
         if (round > 0) {
             recorder.record(Kind.ROUND, row, candidate.name, round, metrics, Map.of());
@@ -262,7 +274,7 @@ final class BrokerComparisonRunner {
      * reached. Does nothing if the running processes were already warmed up with that workload.
      */
     private void warmUp(ComparisonWorkload row, Candidate candidate) throws IOException, InterruptedException {
-        if (candidate.system.isWarm(candidate.workload)) {
+        if (candidate.system.isWarmedUpFor(candidate.workload)) {
             return;
         }
         candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
@@ -271,15 +283,16 @@ final class BrokerComparisonRunner {
                 LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS)));
         List<Double> cpu = new ArrayList<>();
         while (!warmUp.isFinished(cpu)) {
-            cpu.add(Objects.requireNonNull(candidate.system.run(step).get(ComparisonMetricNames.CPU)));
+            cpu.add(Objects.requireNonNull(
+                    candidate.system.run(step).get(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE)));
         }
         candidate.system.awaitIdle();
-        candidate.system.markWarm(candidate.workload);
+        candidate.system.markWarmedUpFor(candidate.workload);
         double seconds = cpu.size() * step.seconds();
         double stable = WarmUpPolicy.isStable(cpu) ? 1 : 0;
         var metrics = Map.of(ComparisonMetricNames.SECONDS, seconds, ComparisonMetricNames.WARM_UP_STABLE, stable);
         cpu.replaceAll(each -> Math.round(each * 100) / 100.0);
-        var details = Map.of(ComparisonMetricNames.CPU, cpu.toString());
+        var details = Map.of(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE, cpu.toString());
         recorder.record(Kind.WARM_UP, row, candidate.name, 0, metrics, details);
     }
 

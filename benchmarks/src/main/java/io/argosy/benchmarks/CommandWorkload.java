@@ -15,10 +15,10 @@ import java.util.Objects;
  * An unpublished part of the comparison for one configuration: an {@code argosy bench} command from the resource
  * {@code workloads.txt}.
  *
- * @param extraSeconds the estimated time needed in addition to warm-up and measurement
+ * @param estimatedOverheadSeconds the estimated time needed in addition to warm-up and measurement
  */
 record CommandWorkload(
-        String suitePart, ClusterUse use, int extraSeconds, Configuration configuration, String arguments) {
+        String suitePart, ClusterUse use, int estimatedOverheadSeconds, Configuration configuration, String arguments) {
 
     enum ClusterUse {
         /** A warmed-up cluster that the next workload can reuse. */
@@ -32,11 +32,11 @@ record CommandWorkload(
     /** A line of the resource {@code configurations.txt}. */
     record Configuration(
             String name, String cluster, String durability, String throughputArguments, String latencyArguments) {
-        String system() {
+        String systemName() {
             return cluster.substring(0, cluster.indexOf('/'));
         }
 
-        String variant() {
+        String serverConfigurationName() {
             return cluster.substring(cluster.indexOf('/') + 1);
         }
     }

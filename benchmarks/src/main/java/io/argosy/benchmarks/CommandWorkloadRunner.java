@@ -40,7 +40,7 @@ final class CommandWorkloadRunner {
     private int measuredSeconds;
 
     /** The workloads between the start and the stop of one cluster. */
-    private record Turn(int round, List<CommandWorkload> workloads) {}
+    private record ClusterRun(int round, List<CommandWorkload> workloads) {}
 
     boolean hasSelectedSuiteParts() {
         return !parts.isEmpty();
@@ -54,14 +54,14 @@ final class CommandWorkloadRunner {
             String commit)
             throws IOException, InterruptedException {
         Path results = directory.resolve("results");
-        List<Turn> turns = remainingTurns(settings.rounds(), BenchmarkResultFiles.read(results));
+        List<ClusterRun> turns = remainingClusterRuns(settings.rounds(), BenchmarkResultFiles.read(results));
         double scale = Math.min(settings.scaleFactor(), scaleForTimeLimit(turns));
         int warmUp = Math.max(WARM_UP_SECONDS_MIN, (int) (warmUpSeconds * scale));
         int measured = Math.max(MEASURED_SECONDS_MIN, (int) (measuredSeconds * scale));
         System.out.printf(
                 Locale.ROOT, "estimated time: %.0f minutes%n", estimateSeconds(turns, warmUp + measured) / 60);
         int failures = 0;
-        for (Turn turn : turns) {
+        for (ClusterRun turn : turns) {
             ComparedSystem cluster = clusters.apply(turn.workloads.get(0));
             boolean warm = false;
             for (CommandWorkload workload : turn.workloads) {
@@ -70,14 +70,14 @@ final class CommandWorkloadRunner {
                         "==> round " + turn.round + ": " + workload.suitePart() + ", " + configuration.name());
                 List<String> command = buildCommandLine(workload.arguments(), warmUp, measured);
                 command.replaceAll(word -> word.equals("DATA")
-                        ? directory.resolve(configuration.system()).toString()
+                        ? directory.resolve(configuration.systemName()).toString()
                         : word);
                 command.add("--results=" + results.resolve("results.jsonl"));
                 command.addAll(
                         List.of("--label=row=" + workload.suitePart(), "--label=contestant=" + configuration.name()));
                 command.addAll(List.of("--label=run=" + turn.round, "--label=commit=" + commit));
-                Duration timeout =
-                        Duration.ofSeconds(2L * warmUp + 4L * measured + 10L * workload.extraSeconds() + 240);
+                Duration timeout = Duration.ofSeconds(
+                        2L * warmUp + 4L * measured + 10L * workload.estimatedOverheadSeconds() + 240);
                 try {
                     if (!warm && workload.use() != ClusterUse.COLD) {
                         String produce = "produce --queues 8 " + configuration.throughputArguments();
@@ -100,9 +100,9 @@ final class CommandWorkloadRunner {
         return new ArrayList<>(List.of((arguments + " --warm-up " + warmUp + " --seconds " + measured).split(" ", -1)));
     }
 
-    private List<Turn> remainingTurns(int rounds, List<Entry> results) throws IOException {
+    private List<ClusterRun> remainingClusterRuns(int rounds, List<Entry> results) throws IOException {
         List<CommandWorkload> all = CommandWorkload.all();
-        List<Turn> turns = new ArrayList<>();
+        List<ClusterRun> turns = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {
             Map<String, List<CommandWorkload>> byCluster = new LinkedHashMap<>();
             for (CommandWorkload workload : all) {
@@ -117,7 +117,7 @@ final class CommandWorkloadRunner {
                 }
             }
             for (List<CommandWorkload> workloads : byCluster.values()) {
-                turns.add(new Turn(round, workloads));
+                turns.add(new ClusterRun(round, workloads));
             }
         }
         return turns;
@@ -129,17 +129,17 @@ final class CommandWorkloadRunner {
                         entry -> entry.row().equals(part) && entry.contestant().equals(name) && entry.run() == round);
     }
 
-    private double scaleForTimeLimit(List<Turn> turns) {
+    private double scaleForTimeLimit(List<ClusterRun> turns) {
         double fixed = estimateSeconds(turns, 0);
         double scalable = estimateSeconds(turns, warmUpSeconds + measuredSeconds) - fixed;
         return minutes == 0 ? 1 : (minutes * 60.0 - fixed) / Math.max(1, scalable);
     }
 
-    private static double estimateSeconds(List<Turn> turns, int secondsPerWorkload) {
+    private static double estimateSeconds(List<ClusterRun> turns, int secondsPerWorkload) {
         return turns.size() * (double) (CLUSTER_START_SECONDS + CLUSTER_WARM_UP_SECONDS)
                 + turns.stream()
                         .flatMap(turn -> turn.workloads.stream())
-                        .mapToDouble(workload -> workload.extraSeconds() + secondsPerWorkload)
+                        .mapToDouble(workload -> workload.estimatedOverheadSeconds() + secondsPerWorkload)
                         .sum();
     }
 }

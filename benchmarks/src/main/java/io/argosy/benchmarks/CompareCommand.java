@@ -28,7 +28,7 @@ final class CompareCommand implements Callable<Integer> {
 
     private static final Path ROOT = Path.of("").toAbsolutePath();
     private static final double SETTLE_SECONDS_MAX = 6;
-    private static final double DISK_SECONDS = 2;
+    private static final double DISK_BENCHMARK_SECONDS = 2;
     private static final int DISK_WRITE_BYTES = 1 << 20;
     private static final int REPLICAS = 3;
 
@@ -79,7 +79,7 @@ final class CompareCommand implements Callable<Integer> {
     }
 
     private void writeReport() throws IOException {
-        ComparisonResults results = ComparisonResults.read(resultFile()).latest();
+        ComparisonResults results = ComparisonResults.read(resultFile()).forLatestCommit();
         Path report = directory.resolve("comparison.md");
         Files.writeString(report, new ComparisonTables(results, DocumentationLanguage.ENGLISH).allTables());
         System.out.println("\n" + new ComparisonTables(results, DocumentationLanguage.ENGLISH).formatSummaryTable());
@@ -100,10 +100,11 @@ final class CompareCommand implements Callable<Integer> {
         if (workload.use() == CommandWorkload.ClusterUse.COLD) {
             environment.put("BENCH_ARGOSY_MAX_BYTES", "0B");
         }
-        String system = workload.configuration().system();
+        String system = workload.configuration().systemName();
         String pids = system.equals(ComparisonResultLine.ARGOSY) ? system : system + "/pids";
         return new LocalBenchmarkCluster(
-                clusterSetup(system, workload.configuration().variant(), environment, pids, false), Duration.ZERO);
+                clusterSetup(system, workload.configuration().serverConfigurationName(), environment, pids, false),
+                Duration.ZERO);
     }
 
     private void measure() throws IOException, InterruptedException {
@@ -113,7 +114,7 @@ final class CompareCommand implements Callable<Integer> {
                 Kind.MACHINE, ComparisonWorkload.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
         Callable<Double> disk = () -> {
             var mode = DiskWriteBenchmark.WriteMode.WRITTEN_BEFORE;
-            Duration time = seconds(DISK_SECONDS * scale);
+            Duration time = seconds(DISK_BENCHMARK_SECONDS * scale);
             var result = DiskWriteBenchmark.measure(directory, DISK_WRITE_BYTES, REPLICAS, mode, time);
             return result.writerBytesPerSecond() / 1e6;
         };
@@ -132,7 +133,9 @@ final class CompareCommand implements Callable<Integer> {
         if (baseline != null) {
             Map<String, String> other =
                     Map.of("BENCH_WORK", directory.toString(), "BENCH_BASELINE", baseline.toString());
-            setups.put(ComparisonResultLine.BASELINE, clusterSetup("argosy", "fsync", other, "baseline", false));
+            setups.put(
+                    ComparisonResultLine.SYSTEM_ARGOSY_BASELINE,
+                    clusterSetup("argosy", "fsync", other, "baseline", false));
         }
         Map<String, ComparedSystem> systems = new HashMap<>();
         setups.forEach((name, setup) -> systems.put(name, new LocalBenchmarkCluster(setup, settleMax)));
@@ -181,9 +184,9 @@ final class CompareCommand implements Callable<Integer> {
     }
 
     private Map<String, String> describeMachine() throws IOException {
-        long memoryKib = Long.parseLong(procValue("meminfo", "MemTotal").replace(" kB", ""));
+        long memoryKib = Long.parseLong(readProcFileValue("meminfo", "MemTotal").replace(" kB", ""));
         return Map.of(
-                "processor", procValue("cpuinfo", "model name"),
+                "processor", readProcFileValue("cpuinfo", "model name"),
                 "cores", Integer.toString(Runtime.getRuntime().availableProcessors()),
                 "memoryGiB", Long.toString(Math.round(memoryKib / 1048576.0)),
                 "fileSystem", Files.getFileStore(directory).type(),
@@ -195,7 +198,7 @@ final class CompareCommand implements Callable<Integer> {
      * Returns the value of {@code key} in a file under {@code /proc}, or the CPU architecture if the key is missing. On
      * ARM, for example, {@code /proc/cpuinfo} has no model name.
      */
-    private static String procValue(String file, String key) throws IOException {
+    private static String readProcFileValue(String file, String key) throws IOException {
         return Files.readAllLines(Path.of("/proc", file)).stream()
                 .filter(line -> line.startsWith(key))
                 .map(line -> line.substring(line.indexOf(':') + 1).strip())

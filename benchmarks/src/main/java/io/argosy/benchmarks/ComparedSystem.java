@@ -28,9 +28,9 @@ interface ComparedSystem {
     double awaitIdle() throws IOException, InterruptedException;
 
     /** Returns whether the processes that are running now have been warmed up with this workload. */
-    boolean isWarm(Workload workload);
+    boolean isWarmedUpFor(Workload workload);
 
-    void markWarm(Workload workload);
+    void markWarmedUpFor(Workload workload);
 
     /** Stops all processes and deletes the data. Does nothing if the system is not running. */
     void stop() throws IOException, InterruptedException;

@@ -4,13 +4,13 @@ package io.argosy.benchmarks;
 final class ComparisonMetricNames {
 
     /** Messages that were acknowledged, or received, per second of measured time. */
-    static final String RATE = "messagesPerSecond";
+    static final String MESSAGES_PER_SECOND = "messagesPerSecond";
     /** CPU time of the client and all servers per message. */
-    static final String CPU = "cpuMicrosPerMessage";
-    /** CPU time of the client alone per message, which is included in {@link #CPU}. */
+    static final String TOTAL_CPU_PER_MESSAGE = "cpuMicrosPerMessage";
+    /** CPU time of the client alone per message, which is included in {@link #TOTAL_CPU_PER_MESSAGE}. */
     static final String CLIENT_CPU = "clientCpuMicrosPerMessage";
     /** The servers' CPU time per message for leftover work between the end of a run and the next run. */
-    static final String DEFERRED_CPU = "deferredCpuMicrosPerMessage";
+    static final String SERVER_CPU_AFTER_RUN = "deferredCpuMicrosPerMessage";
 
     static final String P50 = "p50Millis";
     static final String P99 = "p99Millis";

@@ -23,9 +23,9 @@ record ComparisonResultLine(
         Map<String, String> details) {
 
     static final String ARGOSY = "argosy";
-    static final String FEW_QUEUES = "argosy-8-queues";
+    static final String SYSTEM_ARGOSY_FEW_QUEUES = "argosy-8-queues";
     /** A second Argosy checkout to compare with. Its results are never published. */
-    static final String BASELINE = "baseline";
+    static final String SYSTEM_ARGOSY_BASELINE = "baseline";
 
     static final String KAFKA = "kafka";
     static final String ROCKETMQ = "rocketmq";

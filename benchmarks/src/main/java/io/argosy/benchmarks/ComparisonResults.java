@@ -47,7 +47,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
      * times for that commit. In that case, the run that completed the most measurement rounds is kept, or the latest
      * run in a tie. The measured values never influence this choice.
      */
-    ComparisonResults latest() {
+    ComparisonResults forLatestCommit() {
         List<ComparisonResultLine> ofCommit = lines.stream()
                 .filter(line -> line.commit().equals(lines.get(lines.size() - 1).commit()))
                 .toList();
@@ -68,7 +68,8 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
 
     private static long roundCount(List<ComparisonResultLine> lines) {
         return lines.stream()
-                .filter(line -> line.kind() == Kind.ROUND && !line.system().equals(ComparisonResultLine.BASELINE))
+                .filter(line ->
+                        line.kind() == Kind.ROUND && !line.system().equals(ComparisonResultLine.SYSTEM_ARGOSY_BASELINE))
                 .count();
     }
 
@@ -78,7 +79,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
      */
     ComparisonResults forPublication() {
         return new ComparisonResults(lines.stream()
-                .filter(line -> !line.system().equals(ComparisonResultLine.BASELINE))
+                .filter(line -> !line.system().equals(ComparisonResultLine.SYSTEM_ARGOSY_BASELINE))
                 .map(line -> line.kind() != Kind.FAILURE
                         ? line
                         : new ComparisonResultLine(
@@ -97,7 +98,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
         return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
     }
 
-    List<ComparisonResultLine> of(Kind kind, ComparisonWorkload row, String system) {
+    List<ComparisonResultLine> linesMatching(Kind kind, ComparisonWorkload row, String system) {
         return lines.stream()
                 .filter(line -> line.kind() == kind
                         && line.row() == row
@@ -108,7 +109,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
     /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
     Optional<MedianAndRange> medianAndRange(ComparisonWorkload row, String system, String metric) {
         List<Double> values = new ArrayList<>();
-        for (ComparisonResultLine round : of(Kind.ROUND, row, system)) {
+        for (ComparisonResultLine round : linesMatching(Kind.ROUND, row, system)) {
             Optional.ofNullable(round.figures().get(metric)).ifPresent(values::add);
         }
         return values.isEmpty() ? Optional.empty() : Optional.of(MedianAndRange.of(values));

@@ -25,15 +25,15 @@ final class ComparisonTables {
     /** Returns a table of each workload's median and range, followed by a description of the machine. */
     String formatSummaryTable() {
         if (results.lines().isEmpty()) {
-            return language.pick("No results have been recorded yet.\n", "尚未记录任何结果。\n");
+            return language.selectTranslation("No results have been recorded yet.\n", "尚未记录任何结果。\n");
         }
         StringBuilder text = new StringBuilder(formatHeader(List.of(
-                language.pick("Workload", "负载"),
-                language.pick("Metric", "指标"),
+                language.selectTranslation("Workload", "负载"),
+                language.selectTranslation("Metric", "指标"),
                 "Argosy",
-                language.pick("Compared with", "对比对象"),
-                language.pick("Its result", "对比对象的结果"),
-                language.pick("Ratio", "比值"))));
+                language.selectTranslation("Compared with", "对比对象"),
+                language.selectTranslation("Its result", "对比对象的结果"),
+                language.selectTranslation("Ratio", "比值"))));
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             for (String other : systems(row)) {
                 if (!other.equals(ComparisonResultLine.ARGOSY)) {
@@ -42,7 +42,7 @@ final class ComparisonTables {
             }
         }
         text.append('\n')
-                .append(language.pick(
+                .append(language.selectTranslation(
                         "Each result is the median of the rounds, followed by their range. The ratio is Argosy's median"
                                 + " divided by the other median.\n",
                         "每项结果是各轮的中位数，括号内是各轮的范围。比值是 Argosy 的中位数除以对比对象的中位数。\n"));
@@ -52,7 +52,7 @@ final class ComparisonTables {
 
     /** Describes the settings of {@link BrokerComparisonRunner} that differ between the systems. */
     private String describeTestConditions() {
-        return language.pick("""
+        return language.selectTranslation("""
                 - Each system runs three replicas. Argosy uses fsync and TLS between replicas; Kafka and RocketMQ use neither.
                 - Batched sends use a linger of 5 ms for Argosy, and 20 ms with 256 KiB batches for Kafka. The latency rows use the defaults, 1 ms and 5 ms.
                 - The Argosy Java client was measured unshaded. The shaded `argosy-client` that applications use lacks epoll and BoringSSL, so its results can differ.
@@ -75,13 +75,14 @@ final class ComparisonTables {
     }
 
     private List<String> systems(ComparisonWorkload row) {
-        return Stream.of(ComparisonResultLine.ARGOSY, row.referenceSystem(), ComparisonResultLine.BASELINE)
+        return Stream.of(
+                        ComparisonResultLine.ARGOSY, row.referenceSystem(), ComparisonResultLine.SYSTEM_ARGOSY_BASELINE)
                 .filter(system -> system.equals(row.referenceSystem()) || hasRounds(row, system))
                 .toList();
     }
 
     private boolean hasRounds(ComparisonWorkload row, String system) {
-        return !results.of(Kind.ROUND, row, system).isEmpty();
+        return !results.linesMatching(Kind.ROUND, row, system).isEmpty();
     }
 
     private String formatSummaryRow(ComparisonWorkload row, String other, String metric) {
@@ -101,11 +102,11 @@ final class ComparisonTables {
 
     /** Formats a metric's median and range. Adds the failed sends, which a rate or latency alone would hide. */
     private String formatMedianAndRange(ComparisonWorkload row, String system, String metric) {
-        double failed = results.of(Kind.ROUND, row, system).stream()
+        double failed = results.linesMatching(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
         String note = failed > 0 && metric.equals(row.summaryMetrics().get(0))
-                ? format(language.pick("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
+                ? format(language.selectTranslation("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
                 : "";
         return results.medianAndRange(row, system, metric)
                 .map(range -> format(
@@ -114,13 +115,13 @@ final class ComparisonTables {
                         formatNumber(metric, range.min()),
                         formatNumber(metric, range.max()),
                         note))
-                .orElse(language.pick("not measured", "未测量"));
+                .orElse(language.selectTranslation("not measured", "未测量"));
     }
 
     private String describeMachine(ComparisonResultLine machine) {
         Map<String, String> details = machine.details();
         return format(
-                language.pick(
+                language.selectTranslation(
                         "`scripts/bench-compare.sh` measured commit `%s` on %s. The client and all servers shared one"
                                 + " machine: %s, %s cores, %s GiB of memory, %s, Linux %s, Java %s.\n",
                         "以上结果由 `scripts/bench-compare.sh` 在提交 `%s` 上测得，日期为 %s。"
@@ -136,12 +137,13 @@ final class ComparisonTables {
     }
 
     private String roundsTable(ComparisonWorkload row) {
-        List<String> labels = new ArrayList<>(List.of(language.pick("System", "系统"), language.pick("Round", "轮次")));
+        List<String> labels = new ArrayList<>(
+                List.of(language.selectTranslation("System", "系统"), language.selectTranslation("Round", "轮次")));
         row.columns().forEach(metric -> labels.add(metricLabel(metric)));
         StringBuilder table = new StringBuilder(formatHeader(labels));
         StringBuilder notes = new StringBuilder();
         for (String system : systems(row)) {
-            for (ComparisonResultLine round : results.of(Kind.ROUND, row, system)) {
+            for (ComparisonResultLine round : results.linesMatching(Kind.ROUND, row, system)) {
                 table.append(formatRoundRow(
                         row,
                         system,
@@ -152,7 +154,7 @@ final class ComparisonTables {
                 table.append(formatRoundRow(
                         row,
                         system,
-                        language.pick("**Median**", "**中位数**"),
+                        language.selectTranslation("**Median**", "**中位数**"),
                         metric -> results.medianAndRange(row, system, metric).map(MedianAndRange::median)));
             }
             notes.append(formatNotes(row, system));
@@ -172,23 +174,23 @@ final class ComparisonTables {
 
     private String formatNotes(ComparisonWorkload row, String system) {
         StringBuilder text = new StringBuilder();
-        for (ComparisonResultLine warmUp : results.of(Kind.WARM_UP, row, system)) {
+        for (ComparisonResultLine warmUp : results.linesMatching(Kind.WARM_UP, row, system)) {
             text.append(format(
                     warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0
-                            ? language.pick(
+                            ? language.selectTranslation(
                                     "- %s: warmed up for %.0f s, until the CPU time per message stopped falling.\n",
                                     "- %s：预热 %.0f 秒，直到每条消息的 CPU 时间不再下降。\n")
-                            : language.pick(
+                            : language.selectTranslation(
                                     "- %s: warmed up for the maximum of %.0f s; the CPU time per message was still"
                                             + " falling.\n",
                                     "- %s：预热达到上限 %.0f 秒，每条消息的 CPU 时间仍在下降。\n"),
                     displayName(system),
                     warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }
-        for (ComparisonResultLine failure : results.of(Kind.FAILURE, row, system)) {
+        for (ComparisonResultLine failure : results.linesMatching(Kind.FAILURE, row, system)) {
             String note = failure.round() == 0
-                    ? language.pick("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n")
-                    : language.pick("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n");
+                    ? language.selectTranslation("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n")
+                    : language.selectTranslation("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n");
             text.append(format(note, displayName(system), failure.round()));
         }
         return text.toString();
@@ -196,51 +198,57 @@ final class ComparisonTables {
 
     private String title(ComparisonWorkload row) {
         return switch (row) {
-            case THROUGHPUT_1K -> language.pick("Batched sends, 1 KiB, 64 queues", "批量发送，1 KiB，64 个队列");
-            case THROUGHPUT_100 -> language.pick("Batched sends, 100 B, 64 queues", "批量发送，100 B，64 个队列");
-            case MANY_QUEUES -> language.pick("Batched sends, 1 KiB, 50,000 queues", "批量发送，1 KiB，50,000 个队列");
+            case THROUGHPUT_1K -> language.selectTranslation("Batched sends, 1 KiB, 64 queues", "批量发送，1 KiB，64 个队列");
+            case THROUGHPUT_100 -> language.selectTranslation("Batched sends, 100 B, 64 queues", "批量发送，100 B，64 个队列");
+            case MANY_QUEUES ->
+                language.selectTranslation("Batched sends, 1 KiB, 50,000 queues", "批量发送，1 KiB，50,000 个队列");
             case SINGLE_SENDS ->
-                language.pick("Single sends, 1 KiB, RocketMQ remoting client", "单条发送，1 KiB，RocketMQ Remoting 客户端");
-            case LATENCY -> language.pick("2,000 sends per second, 1 KiB", "每秒发送 2,000 条，1 KiB");
-            case DRAIN -> language.pick("Reading a backlog, 1 KiB", "读取堆积的消息，1 KiB");
+                language.selectTranslation(
+                        "Single sends, 1 KiB, RocketMQ remoting client", "单条发送，1 KiB，RocketMQ Remoting 客户端");
+            case LATENCY -> language.selectTranslation("2,000 sends per second, 1 KiB", "每秒发送 2,000 条，1 KiB");
+            case DRAIN -> language.selectTranslation("Reading a backlog, 1 KiB", "读取堆积的消息，1 KiB");
             case LATENCY_DURING_DRAIN ->
-                language.pick("2,000 sends per second while a backlog is read", "读取堆积消息的同时每秒发送 2,000 条");
-            case DISK -> language.pick("Write limit of the disk", "磁盘的写入上限");
+                language.selectTranslation("2,000 sends per second while a backlog is read", "读取堆积消息的同时每秒发送 2,000 条");
+            case DISK -> language.selectTranslation("Write limit of the disk", "磁盘的写入上限");
         };
     }
 
     private String displayName(String system) {
         return switch (system) {
             case ComparisonResultLine.ARGOSY -> "Argosy";
-            case ComparisonResultLine.FEW_QUEUES -> language.pick("Argosy, 8 queues", "Argosy，8 个队列");
-            case ComparisonResultLine.BASELINE -> language.pick("Baseline", "基线");
+            case ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES ->
+                language.selectTranslation("Argosy, 8 queues", "Argosy，8 个队列");
+            case ComparisonResultLine.SYSTEM_ARGOSY_BASELINE -> language.selectTranslation("Baseline", "基线");
             case ComparisonResultLine.KAFKA -> "Kafka";
             case ComparisonResultLine.ROCKETMQ -> "RocketMQ";
-            case ComparisonResultLine.MACHINE -> language.pick("Disk", "磁盘");
+            case ComparisonResultLine.MACHINE -> language.selectTranslation("Disk", "磁盘");
             default -> throw new IllegalArgumentException("unknown system " + system);
         };
     }
 
     private String metricLabel(String metric) {
         return switch (metric) {
-            case ComparisonMetricNames.RATE -> language.pick("Messages/s", "消息数/秒");
-            case ComparisonMetricNames.CPU -> language.pick("CPU µs/message", "CPU µs/消息");
-            case ComparisonMetricNames.CLIENT_CPU -> language.pick("Client's part, µs", "其中客户端，µs");
-            case ComparisonMetricNames.DEFERRED_CPU -> language.pick("Deferred CPU µs/message", "延后的 CPU µs/消息");
+            case ComparisonMetricNames.MESSAGES_PER_SECOND -> language.selectTranslation("Messages/s", "消息数/秒");
+            case ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE ->
+                language.selectTranslation("CPU µs/message", "CPU µs/消息");
+            case ComparisonMetricNames.CLIENT_CPU -> language.selectTranslation("Client's part, µs", "其中客户端，µs");
+            case ComparisonMetricNames.SERVER_CPU_AFTER_RUN ->
+                language.selectTranslation("Deferred CPU µs/message", "延后的 CPU µs/消息");
             case ComparisonMetricNames.P50 -> "p50, ms";
             case ComparisonMetricNames.P99 -> "p99, ms";
-            case ComparisonMetricNames.FAILURES -> language.pick("Failed sends", "发送失败数");
-            case ComparisonMetricNames.DRAIN_RATE -> language.pick("Messages read/s", "读取的消息数/秒");
-            case ComparisonMetricNames.IO_WAIT -> language.pick("I/O wait, %", "I/O 等待，%");
-            case ComparisonMetricNames.EXTERNAL_CPU -> language.pick("Other load, %", "其他负载，%");
-            case ComparisonMetricNames.DISK_RATE -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
+            case ComparisonMetricNames.FAILURES -> language.selectTranslation("Failed sends", "发送失败数");
+            case ComparisonMetricNames.DRAIN_RATE -> language.selectTranslation("Messages read/s", "读取的消息数/秒");
+            case ComparisonMetricNames.IO_WAIT -> language.selectTranslation("I/O wait, %", "I/O 等待，%");
+            case ComparisonMetricNames.EXTERNAL_CPU -> language.selectTranslation("Other load, %", "其他负载，%");
+            case ComparisonMetricNames.DISK_RATE ->
+                language.selectTranslation("MB/s for each of three writers", "三个写入者各自的 MB/s");
             default -> throw new IllegalArgumentException("unknown figure " + metric);
         };
     }
 
     private static String formatNumber(String metric, double value) {
         return switch (metric) {
-            case ComparisonMetricNames.RATE,
+            case ComparisonMetricNames.MESSAGES_PER_SECOND,
                     ComparisonMetricNames.DRAIN_RATE,
                     ComparisonMetricNames.FAILURES,
                     ComparisonMetricNames.DISK_RATE -> format("%,.0f", value);

@@ -26,12 +26,12 @@ public interface ConnectionOptionDefaults {
 
     /** Returns defaults that come from environment variables. A blank variable is treated as unset. */
     static ConnectionOptionDefaults fromEnvironment(Map<String, String> environment) {
-        return option ->
-                Optional.ofNullable(environment.get(variableName(option))).filter(text -> !text.isBlank());
+        return option -> Optional.ofNullable(environment.get(environmentVariableName(option)))
+                .filter(text -> !text.isBlank());
     }
 
     /** Returns an option's environment variable, such as {@code ARGOSY_SECRET_FILE} for {@code secret-file}. */
-    static String variableName(String option) {
+    static String environmentVariableName(String option) {
         return "ARGOSY_" + option.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
@@ -40,10 +40,10 @@ public interface ConnectionOptionDefaults {
      * blank.
      */
     static Optional<String> commandLineValue(CommandSpec command, String option) {
-        return valueIn(command, option).or(() -> valueIn(command.root(), option));
+        return parsedOptionValue(command, option).or(() -> parsedOptionValue(command.root(), option));
     }
 
-    private static Optional<String> valueIn(CommandSpec command, String option) {
+    private static Optional<String> parsedOptionValue(CommandSpec command, String option) {
         return Optional.ofNullable(command.findOption("--" + option))
                 .map(found -> found.<Object>getValue())
                 .map(Object::toString)

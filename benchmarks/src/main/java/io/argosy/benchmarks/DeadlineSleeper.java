@@ -6,13 +6,13 @@ import java.util.concurrent.locks.LockSupport;
 /** Sleeps until a deadline on the monotonic clock. */
 final class DeadlineSleeper {
 
-    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long PARK_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
     private DeadlineSleeper() {}
 
     static void sleepUntil(long deadlineNanos) {
         for (long left = deadlineNanos - System.nanoTime(); left > 0; left = deadlineNanos - System.nanoTime()) {
-            LockSupport.parkNanos(Math.min(left, STEP_NANOS));
+            LockSupport.parkNanos(Math.min(left, PARK_NANOS_MAX));
         }
     }
 

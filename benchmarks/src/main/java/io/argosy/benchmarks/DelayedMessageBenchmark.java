@@ -55,10 +55,10 @@ final class DelayedMessageBenchmark {
         try (ArgosyClient client = ArgosyDriver.client(setup).build();
                 Producer producer = client.producer().build()) {
             Instant month = Instant.now().plus(MONTH);
-            result.with(
+            result.withMetric(
                     "waitingPerSecond",
                     sendAndMeasureRate(workload.pendingCount, i -> sendDelayed(producer, topic, workload, i, month)));
-            result.with(
+            result.withMetric(
                     "halfPerSecond",
                     sendAndMeasureRate(workload.halfMessageCount, i -> sendHalfMessage(producer, topic, workload, i)));
             producer.send(Message.of(topic, new byte[workload.sizeBytes])); // The first message auto-creates the topic.
@@ -67,7 +67,7 @@ final class DelayedMessageBenchmark {
                 measure(producer, consumer, topic, workload, result);
             }
         }
-        return result.with("failures", (double) failures.get())
+        return result.withMetric("failures", (double) failures.get())
                 .withMemory(context.meter().residentMebibytes());
     }
 
@@ -144,7 +144,7 @@ final class DelayedMessageBenchmark {
         }
         producer.flush();
         double rate = count / ((System.nanoTime() - begun) / 1e9);
-        result.with("filledPerSecond", rate);
+        result.withMetric("filledPerSecond", rate);
         long leftMillis = Duration.between(Instant.now(), first).toMillis();
         context.printProgress("%,d messages stored, %,.0f/s; the first is due in %,d ms", count, rate, leftMillis);
         if (leftMillis < 0) {
@@ -172,9 +172,9 @@ final class DelayedMessageBenchmark {
                 lateNanos.recordValue(Math.max(0, late));
             }
         }
-        result.with(lateNanos)
-                .with("early", (double) early)
-                .with("twice", (double) twice)
-                .with("missing", (double) count - seen.cardinality());
+        result.withMetric(lateNanos)
+                .withMetric("early", (double) early)
+                .withMetric("twice", (double) twice)
+                .withMetric("missing", (double) count - seen.cardinality());
     }
 }

@@ -5,7 +5,7 @@ enum DocumentationLanguage {
     ENGLISH,
     CHINESE;
 
-    String pick(String english, String chinese) {
+    String selectTranslation(String english, String chinese) {
         return this == ENGLISH ? english : chinese;
     }
 }

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 /** Measures the time from a message's scheduled send to its arrival at a consumer in the same process. */
 final class EndToEndLatencyBenchmark {
 
-    private static final double ATTACH_SECONDS_MAX = 60;
+    private static final double CONSUMER_START_SECONDS_MAX = 60;
 
     private final BenchmarkContext context;
 
@@ -36,20 +36,20 @@ final class EndToEndLatencyBenchmark {
             for (String topic : profile.target().topics()) {
                 sender.sendAndWait(topic, firstMessageBody(profile.bodyBytes()));
             }
-            Closeable consumer = context.consume(profile.target(), false, receiver);
+            Closeable consumer = context.startConsumers(profile.target(), false, receiver);
             LoadGenerator load = LoadGenerator.start(profile.withTimestamps(), List.of(sender), sent);
             try {
                 // Wait for the consumers, because a consumer group can take seconds to form and that delay must not be
                 // measured as latency.
-                double deadline = System.nanoTime() + ATTACH_SECONDS_MAX * 1e9;
+                double deadline = System.nanoTime() + CONSUMER_START_SECONDS_MAX * 1e9;
                 while (received.completedCount() == 0 && System.nanoTime() < deadline) {
                     DeadlineSleeper.sleepSeconds(0.1);
                 }
                 BenchmarkContext.LoadMeasurement measured = context.measure(received);
                 BenchmarkResult result = new BenchmarkResult()
-                        .with(measured.intervals(), profile.bodyBytes())
-                        .with(measured.latencies());
-                result.with("failures", (double) sent.failedCount());
+                        .withMetric(measured.intervals(), profile.bodyBytes())
+                        .withMetric(measured.latencies());
+                result.withMetric("failures", (double) sent.failedCount());
                 sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
                 return result.withMemory(context.meter().residentMebibytes());
             } finally {

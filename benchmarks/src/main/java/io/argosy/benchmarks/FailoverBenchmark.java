@@ -30,15 +30,15 @@ final class FailoverBenchmark {
     private static final double READ_BACK_SECONDS_MAX = 180;
 
     private final BenchmarkContext context;
-    private final NodeControlScript control;
+    private final NodeControlScript nodeControlScript;
     private final LongestAckPauseTracker ackPauseTracker = new LongestAckPauseTracker();
-    private final BitSet acknowledged = new BitSet();
+    private final BitSet acknowledgedSequences = new BitSet();
     private final AtomicLong errors = new AtomicLong();
     private volatile boolean finished;
 
-    FailoverBenchmark(BenchmarkContext context, NodeControlScript control) {
+    FailoverBenchmark(BenchmarkContext context, NodeControlScript nodeControlScript) {
         this.context = context;
-        this.control = control;
+        this.nodeControlScript = nodeControlScript;
     }
 
     BenchmarkResult run(SendTargetSelector target, int kills) throws Exception {
@@ -54,23 +54,23 @@ final class FailoverBenchmark {
                 awaitAcknowledgements(STEADY_STATE_SECONDS);
                 int leader = context.driver().leader(topic);
                 ackPauseTracker.reset();
-                control.run("kill", Integer.toString(leader));
+                nodeControlScript.run("kill", Integer.toString(leader));
                 awaitAcknowledgements(STABLE_SECONDS_FOR_RECOVERY);
                 double millis = ackPauseTracker.longestNanos() / 1e6;
                 gapsMillis.add(millis);
                 context.printProgress("kill %d: node %d, longest gap %,.0f ms", kill, leader, millis);
-                control.run("restart", Integer.toString(leader));
+                nodeControlScript.run("restart", Integer.toString(leader));
                 DeadlineSleeper.sleepSeconds(REJOIN_SECONDS);
             }
             finished = true;
             sending.join(Duration.ofSeconds((long) OUTAGE_SECONDS_MAX).toMillis());
         }
         MedianAndRange summary = MedianAndRange.of(gapsMillis);
-        BenchmarkResult result = new BenchmarkResult().with("gapMedianMillis", summary.median());
-        result.with("gapMinMillis", summary.min()).with("gapMaxMillis", summary.max());
-        result.with("kills", kills);
-        result.with("errors", errors.doubleValue());
-        readBack(result, topic);
+        BenchmarkResult result = new BenchmarkResult().withMetric("gapMedianMillis", summary.median());
+        result.withMetric("gapMinMillis", summary.min()).withMetric("gapMaxMillis", summary.max());
+        result.withMetric("kills", kills);
+        result.withMetric("errors", errors.doubleValue());
+        readBackSentMessages(result, topic);
         return result;
     }
 
@@ -85,8 +85,8 @@ final class FailoverBenchmark {
                 return;
             }
             ackPauseTracker.onAck(System.nanoTime());
-            synchronized (acknowledged) {
-                acknowledged.set(number);
+            synchronized (acknowledgedSequences) {
+                acknowledgedSequences.set(number);
             }
         }
     }
@@ -117,7 +117,7 @@ final class FailoverBenchmark {
         }
     }
 
-    private void readBack(BenchmarkResult result, String topic) throws Exception {
+    private void readBackSentMessages(BenchmarkResult result, String topic) throws Exception {
         Map<Long, Integer> seen = new ConcurrentHashMap<>();
         AtomicLong lastNanos = new AtomicLong(System.nanoTime());
         context.printProgress("reading back");
@@ -136,12 +136,12 @@ final class FailoverBenchmark {
         } finally {
             consumer.close();
         }
-        long lost = acknowledged.stream()
+        long lost = acknowledgedSequences.stream()
                 .filter(number -> !seen.containsKey((long) number))
                 .count();
         long duplicated = seen.values().stream().filter(times -> times > 1).count();
-        result.with("acknowledged", (double) acknowledged.cardinality());
-        result.with("lost", (double) lost);
-        result.with("duplicated", (double) duplicated);
+        result.withMetric("acknowledged", (double) acknowledgedSequences.cardinality());
+        result.withMetric("lost", (double) lost);
+        result.withMetric("duplicated", (double) duplicated);
     }
 }

@@ -23,7 +23,7 @@ final class IdleUsageBenchmark {
             DeadlineSleeper.sleepUntil(
                     System.nanoTime() + context.timing().warmUp().toNanos());
             load.stop();
-            load.requireAcknowledged();
+            load.requireAnyMessageAcknowledged();
         }
         context.printProgress("settling for %.0f s", SETTLE_SECONDS);
         DeadlineSleeper.sleepSeconds(SETTLE_SECONDS);
@@ -34,9 +34,9 @@ final class IdleUsageBenchmark {
     BenchmarkResult measure() {
         BenchmarkContext.LoadMeasurement measured = context.measureAfterWarmUp(new LoadStatistics());
         BenchmarkResult result = new BenchmarkResult()
-                .with(measured.intervals(), 0)
+                .withMetric(measured.intervals(), 0)
                 .withMemory(context.meter().residentMebibytes());
         IntervalMeasurements total = measured.intervals().total();
-        return result.with("cpuPercentOfACore", 100 * total.totalServerCpu() / total.seconds());
+        return result.withMetric("cpuPercentOfACore", 100 * total.totalServerCpu() / total.seconds());
     }
 }

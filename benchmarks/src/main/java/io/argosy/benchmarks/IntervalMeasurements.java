@@ -42,7 +42,7 @@ record IntervalMeasurements(
         return (otherProcessesCpu + stolenCpu) / (seconds * processors);
     }
 
-    boolean isUndisturbed() {
+    boolean hasLowExternalCpuLoad() {
         return externalCpuShare() <= EXTERNAL_CPU_SHARE_MAX;
     }
 

@@ -22,14 +22,14 @@ final class LoadGenerator {
      * If messages are due at intervals shorter than this, the sending thread oversleeps by this time and then sends all
      * due messages at once. Sleeping before each message would cost more than sending the message.
      */
-    private static final long BURST_NANOS = 250_000;
+    private static final long SEND_BURST_INTERVAL_NANOS = 250_000;
 
     /**
      * The parameters of the load.
      *
      * @param ratePerSecond the send rate, or 0 for maximum speed
      * @param threads the number of sending threads, which share the rate equally
-     * @param inFlight the maximum number of unacknowledged messages, or 0 for the client's own limit
+     * @param inFlightMessagesMax the maximum number of unacknowledged messages, or 0 for the client's own limit
      * @param timestamped whether each body starts with its scheduled send time
      * @param messageLimit the total number of messages, or 0 for no limit
      */
@@ -38,7 +38,7 @@ final class LoadGenerator {
             int bodyBytes,
             double ratePerSecond,
             int threads,
-            int inFlight,
+            int inFlightMessagesMax,
             boolean timestamped,
             long messageLimit) {
 
@@ -51,11 +51,12 @@ final class LoadGenerator {
         }
 
         LoadProfile withTimestamps() {
-            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, true, messageLimit);
+            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlightMessagesMax, true, messageLimit);
         }
 
         LoadProfile withLimit(long messages) {
-            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, timestamped, messages);
+            return new LoadProfile(
+                    target, bodyBytes, ratePerSecond, threads, inFlightMessagesMax, timestamped, messages);
         }
     }
 
@@ -67,13 +68,15 @@ final class LoadGenerator {
     private final AtomicLong nextSequence = new AtomicLong();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
-    private volatile boolean finishing;
+    private volatile boolean finishRequested;
 
     private LoadGenerator(LoadProfile profile, List<Sender> senders, LoadStatistics counters) {
         this.profile = profile;
         this.senders = List.copyOf(senders);
         this.counters = counters;
-        this.inFlightPermits = profile.inFlight > 1 ? Optional.of(new Semaphore(profile.inFlight)) : Optional.empty();
+        this.inFlightPermits = profile.inFlightMessagesMax > 1
+                ? Optional.of(new Semaphore(profile.inFlightMessagesMax))
+                : Optional.empty();
         Random random = new Random(1);
         for (int i = 0; i < BODY_COUNT; i++) {
             bodies[i] = new byte[profile.bodyBytes];
@@ -99,7 +102,7 @@ final class LoadGenerator {
         try {
             if (profile.ratePerSecond > 0) {
                 sendAtFixedRate(sender, thread);
-            } else if (profile.inFlight == 1) {
+            } else if (profile.inFlightMessagesMax == 1) {
                 sendSequentially(sender);
             } else {
                 sendUnthrottled(sender);
@@ -113,9 +116,9 @@ final class LoadGenerator {
         Completion completion = (messages, failure) -> {
             inFlightPermits.ifPresent(permits -> permits.release(messages));
             if (failure == null) {
-                counters.done(messages);
+                counters.countCompleted(messages);
             } else if (!stopped) {
-                counters.failed(messages, failure);
+                counters.recordFailure(messages, failure);
             }
         };
         for (long number = nextSequence.getAndIncrement();
@@ -140,7 +143,7 @@ final class LoadGenerator {
                 throw e;
             } catch (Exception e) {
                 if (!stopped) {
-                    counters.failed(1, e);
+                    counters.recordFailure(1, e);
                 }
             }
         }
@@ -153,7 +156,8 @@ final class LoadGenerator {
         for (long i = 0; !stopped; i++) {
             long dueNanos = startNanos + (long) (i * periodNanos);
             for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
-                LockSupport.parkNanos(periodNanos < BURST_NANOS ? left + BURST_NANOS : left);
+                LockSupport.parkNanos(
+                        periodNanos < SEND_BURST_INTERVAL_NANOS ? left + SEND_BURST_INTERVAL_NANOS : left);
             }
             long number = nextSequence.getAndIncrement();
             if (isFinished(number)) {
@@ -163,7 +167,7 @@ final class LoadGenerator {
                 if (failure == null) {
                     counters.recordCompletion(dueNanos);
                 } else if (!stopped) {
-                    counters.failed(messages, failure);
+                    counters.recordFailure(messages, failure);
                 }
             });
         }
@@ -183,7 +187,7 @@ final class LoadGenerator {
     }
 
     private boolean isFinished(long number) {
-        return stopped || finishing || (profile.messageLimit > 0 && number >= profile.messageLimit);
+        return stopped || finishRequested || (profile.messageLimit > 0 && number >= profile.messageLimit);
     }
 
     private byte[] body(long number, long dueNanos) {
@@ -204,17 +208,17 @@ final class LoadGenerator {
         for (Sender sender : senders) {
             sender.flush();
         }
-        requireAcknowledged();
+        requireAnyMessageAcknowledged();
     }
 
     /** Stops sending, and waits for the outcome of the messages in flight. Their failures are counted. */
     void finish() throws Exception {
-        finishing = true;
+        finishRequested = true;
         awaitMessageLimit();
     }
 
     /** Throws if no message was acknowledged, because the results would be meaningless. */
-    void requireAcknowledged() throws Exception {
+    void requireAnyMessageAcknowledged() throws Exception {
         if (counters.completedCount() == 0) {
             // Asynchronous sends can take long to fail, so a synchronous send throws the underlying error.
             senders.get(0).sendAndWait(profile.target.topic(0), body(0, System.nanoTime()));

@@ -18,7 +18,7 @@ final class LoadStatistics {
     private final Recorder latencies = new Recorder(3);
     private @Nullable Histogram recycledHistogram;
 
-    void done(int messages) {
+    void countCompleted(int messages) {
         completedCount.add(messages);
     }
 
@@ -28,7 +28,7 @@ final class LoadStatistics {
         latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));
     }
 
-    void failed(int messages, Throwable failure) {
+    void recordFailure(int messages, Throwable failure) {
         failedCount.add(messages);
         firstFailure.compareAndSet(null, failure);
     }

@@ -67,8 +67,8 @@ final class LoadWorker {
                     return 0;
                 });
             case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
-            case FILL -> fill(workload, request.messages());
-            case DRAIN -> drain();
+            case FILL -> fillBacklog(workload, request.messages());
+            case DRAIN -> drainBacklog();
             case DELETE_TOPIC -> deleteTopic(workload);
         };
     }
@@ -96,7 +96,7 @@ final class LoadWorker {
             activity.runUntil(deadlineAfter(request.leadInSeconds()));
             counters.takeLatencies();
             long before = counters.completedCount();
-            Window window = new Window();
+            MeasurementWindow window = new MeasurementWindow();
             long drained = activity.runUntil(deadlineAfter(request.seconds()));
             long acknowledged = counters.completedCount() - before;
             Histogram latencies = counters.takeLatencies();
@@ -120,7 +120,7 @@ final class LoadWorker {
         }
     }
 
-    private Map<String, Double> fill(Workload workload, long messages) throws Exception {
+    private Map<String, Double> fillBacklog(Workload workload, long messages) throws Exception {
         backlog = Optional.empty();
         LoadStatistics counters = new LoadStatistics();
         LoadGenerator.start(workload.profile().withLimit(messages), List.of(sender(workload)), counters)
@@ -133,14 +133,14 @@ final class LoadWorker {
      * Reads the previously written backlog once, and measures the consumer's throughput. The measurement starts at the
      * first received message, so that it excludes the time to connect.
      */
-    private Map<String, Double> drain() throws Exception {
+    private Map<String, Double> drainBacklog() throws Exception {
         Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
         LongAdder received = new LongAdder();
         Closeable consumer = stored.driver.consumer(stored.topic, true, body -> received.increment());
         try (consumer) {
             await(received, 1, Long.MAX_VALUE);
             long before = received.sum();
-            Window window = new Window();
+            MeasurementWindow window = new MeasurementWindow();
             await(received, stored.messages, Long.MAX_VALUE);
             Map<String, Double> figures = window.end(received.sum() - before);
             figures.put(ComparisonMetricNames.MESSAGES, (double) received.sum());
@@ -223,7 +223,7 @@ final class LoadWorker {
     }
 
     /** Measures message rate and CPU use from its creation until {@code end} is called. */
-    private final class Window {
+    private final class MeasurementWindow {
         private final ProcStatReader proc = ProcStatReader.ofThisMachine();
         private final double ioWaitBefore = proc.ioWaitSeconds();
         private final ResourceUsageMeter.OpenInterval interval = meter.startInterval();
@@ -237,8 +237,10 @@ final class LoadWorker {
             seconds = slice.seconds();
             Map<String, Double> figures = new TreeMap<>();
             figures.put(ComparisonMetricNames.SECONDS, seconds);
-            figures.put(ComparisonMetricNames.RATE, slice.rate());
-            figures.put(ComparisonMetricNames.CPU, (slice.clientCpu() + slice.totalServerCpu()) * 1e6 / messages);
+            figures.put(ComparisonMetricNames.MESSAGES_PER_SECOND, slice.rate());
+            figures.put(
+                    ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE,
+                    (slice.clientCpu() + slice.totalServerCpu()) * 1e6 / messages);
             figures.put(ComparisonMetricNames.CLIENT_CPU, slice.clientCpu() * 1e6 / messages);
             figures.put(ComparisonMetricNames.EXTERNAL_CPU, slice.externalCpuShare() * 100);
             figures.put(

@@ -34,11 +34,11 @@ record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds,
         return new LoadWorkerRequest(Action.PRODUCE, workload, leadInSeconds, seconds, 0);
     }
 
-    static LoadWorkerRequest fill(Workload backlog, long messages) {
+    static LoadWorkerRequest fillBacklog(Workload backlog, long messages) {
         return new LoadWorkerRequest(Action.FILL, backlog, 0, 0, messages);
     }
 
-    static LoadWorkerRequest drain(Workload backlog) {
+    static LoadWorkerRequest drainBacklog(Workload backlog) {
         return new LoadWorkerRequest(Action.DRAIN, backlog, 0, 0, 0);
     }
 

@@ -26,7 +26,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     /**
      * The settings for running a broker cluster through its script.
      *
-     * @param variant the server configuration, which is passed to the script's {@code start} command
+     * @param serverConfigurationName the server configuration, which is passed to the script's {@code start} command
      * @param pidDirectory the directory with the servers' PID files
      * @param log the file that receives the error output of the script and the clients
      * @param suspendWhenIdle whether to suspend the servers between measurements, because even when idle they use
@@ -34,7 +34,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
      */
     record Setup(
             Path script,
-            String variant,
+            String serverConfigurationName,
             Map<String, String> environment,
             Path pidDirectory,
             Path log,
@@ -44,7 +44,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     private final Duration idleWaitMax;
     private final Map<String, LoadWorkerProcess> workers = new HashMap<>();
     private final Set<Workload> warmedWorkloads = new HashSet<>();
-    private Optional<Process> suspender = Optional.empty();
+    private Optional<Process> serverSuspendingProcess = Optional.empty();
     private boolean started;
 
     /** @param idleWaitMax longest wait for the machine to become idle after a run */
@@ -60,7 +60,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
             return worker(request.workload().driver()).call(request);
         } finally {
             if (setup.suspendWhenIdle) {
-                suspender = Optional.of(command(List.of(
+                serverSuspendingProcess = Optional.of(command(List.of(
                                 setup.script.resolveSibling("suspend.sh").toString(), setup.pidDirectory.toString()))
                         .start());
             }
@@ -91,7 +91,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         if (!started) {
             started = true;
             try {
-                execute(script("start", setup.variant));
+                execute(script("start", setup.serverConfigurationName));
             } catch (IOException e) {
                 stop();
                 throw e;
@@ -135,22 +135,22 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     }
 
     private void resume() throws IOException, InterruptedException {
-        if (suspender.isPresent()) {
-            Process process = suspender.get();
-            suspender = Optional.empty();
+        if (serverSuspendingProcess.isPresent()) {
+            Process process = serverSuspendingProcess.get();
+            serverSuspendingProcess = Optional.empty();
             process.getOutputStream().close();
             process.waitFor();
         }
     }
 
     @Override
-    public boolean isWarm(Workload workload) {
+    public boolean isWarmedUpFor(Workload workload) {
         LoadWorkerProcess worker = workers.get(workload.driver());
         return worker != null && worker.isAlive() && warmedWorkloads.contains(workload);
     }
 
     @Override
-    public void markWarm(Workload workload) {
+    public void markWarmedUpFor(Workload workload) {
         warmedWorkloads.add(workload);
     }
 

@@ -28,15 +28,15 @@ final class ManyQueuesBenchmark {
         LoadStatistics sent = new LoadStatistics();
         BenchmarkContext.LoadMeasurement measured = context.measure(paced, sent);
         BenchmarkResult result = new BenchmarkResult()
-                .with(measured.intervals(), paced.bodyBytes())
-                .with(measured.latencies());
+                .withMetric(measured.intervals(), paced.bodyBytes())
+                .withMetric(measured.latencies());
         sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
         try (Sender sender = context.driver().sender()) {
             LoadStatistics counters = new LoadStatistics();
             LoadGenerator load = LoadGenerator.start(flatOut, List.of(sender), counters);
             try {
                 context.printProgress("as fast as possible");
-                result.with(
+                result.withMetric(
                         "peakPerSecond",
                         context.measureAfterWarmUp(counters).intervals().total().rate());
             } finally {
@@ -45,11 +45,13 @@ final class ManyQueuesBenchmark {
         }
         Map<String, Double> resident = context.meter().residentMebibytes();
         result.withMemory(resident).withLargestMemory("residentMaxMiB", resident);
-        result.with("createSeconds", createSeconds);
-        result.with("idlePercentOfACore", idle.metrics.getOrDefault("cpuPercentOfACore", 0.0));
-        result.with("idleResidentMiB", idle.metrics.getOrDefault("residentMiB", 0.0));
-        if (context.control().isPresent()) {
-            result.with("restartMillis", restart(context.control().get(), target));
+        result.withMetric("createSeconds", createSeconds);
+        result.withMetric("idlePercentOfACore", idle.metrics.getOrDefault("cpuPercentOfACore", 0.0));
+        result.withMetric("idleResidentMiB", idle.metrics.getOrDefault("residentMiB", 0.0));
+        if (context.nodeControlScript().isPresent()) {
+            result.withMetric(
+                    "restartMillis",
+                    measureRestartMillis(context.nodeControlScript().get(), target));
             result.withLargestMemory(
                     "residentAfterRestartMaxMiB", context.meter().residentMebibytes());
         }
@@ -57,7 +59,7 @@ final class ManyQueuesBenchmark {
     }
 
     /** Kills and restarts all servers, and returns the milliseconds from the restart to the first acknowledgment. */
-    private double restart(NodeControlScript control, SendTargetSelector target) throws Exception {
+    private double measureRestartMillis(NodeControlScript control, SendTargetSelector target) throws Exception {
         control.run("kill", "all");
         context.printProgress("killed all, starting them again");
         long startNanos = System.nanoTime();

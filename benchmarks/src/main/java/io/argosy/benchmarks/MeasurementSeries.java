@@ -19,32 +19,35 @@ final class MeasurementSeries {
         return intervals.size();
     }
 
-    int quietCount() {
-        return (int)
-                intervals.stream().filter(IntervalMeasurements::isUndisturbed).count();
+    int undisturbedIntervalCount() {
+        return (int) intervals.stream()
+                .filter(IntervalMeasurements::hasLowExternalCpuLoad)
+                .count();
     }
 
-    double quietSeconds() {
+    double undisturbedSeconds() {
         return intervals.stream()
-                .filter(IntervalMeasurements::isUndisturbed)
+                .filter(IntervalMeasurements::hasLowExternalCpuLoad)
                 .mapToDouble(IntervalMeasurements::seconds)
                 .sum();
     }
 
     /** Returns whether other processes used little CPU in at least one interval. */
-    boolean hasQuietInterval() {
-        return quietCount() > 0;
+    boolean hasUndisturbedInterval() {
+        return undisturbedIntervalCount() > 0;
     }
 
-    List<IntervalMeasurements> countedIntervals() {
-        return hasQuietInterval()
-                ? intervals.stream().filter(IntervalMeasurements::isUndisturbed).toList()
+    List<IntervalMeasurements> undisturbedIntervalsOrAll() {
+        return hasUndisturbedInterval()
+                ? intervals.stream()
+                        .filter(IntervalMeasurements::hasLowExternalCpuLoad)
+                        .toList()
                 : List.copyOf(intervals);
     }
 
     /** Returns the totals of the undisturbed intervals, or of all intervals if every one was disturbed. */
     IntervalMeasurements total() {
-        return countedIntervals().stream()
+        return undisturbedIntervalsOrAll().stream()
                 .reduce(IntervalMeasurements::plus)
                 .orElseThrow(() -> new IllegalStateException("nothing measured"));
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class NodeControlScript {
 
-    private static final long SECONDS_MAX = 600;
+    private static final long TIMEOUT_SECONDS = 600;
 
     private final Path program;
 
@@ -32,9 +32,9 @@ final class NodeControlScript {
                         ProcessBuilder.Redirect.appendTo(Path.of("/dev/stderr").toFile()))
                 .start();
         process.getOutputStream().close();
-        if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new IOException(String.join(" ", command) + " took longer than " + SECONDS_MAX + " s");
+            throw new IOException(String.join(" ", command) + " took longer than " + TIMEOUT_SECONDS + " s");
         }
         if (process.exitValue() != 0) {
             throw new IOException(String.join(" ", command) + " exited with " + process.exitValue());

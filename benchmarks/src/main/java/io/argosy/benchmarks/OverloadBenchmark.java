@@ -33,7 +33,7 @@ final class OverloadBenchmark {
         LoadStatistics counters = new LoadStatistics();
         List<Sender> senders = new ArrayList<>();
         for (int i = 0; i < producers; i++) {
-            senders.add(countingErrors(impatient.sender(), impatient, retryable, permanently));
+            senders.add(errorCountingSender(impatient.sender(), impatient, retryable, permanently));
         }
         LoadGenerator load = LoadGenerator.start(
                 new LoadGenerator.LoadProfile(target, peakShape.bodyBytes(), peak * factor, producers, 0, false, 0),
@@ -50,18 +50,18 @@ final class OverloadBenchmark {
             sender.close();
         }
         IntervalMeasurements total = measured.intervals().total();
-        BenchmarkResult result = new BenchmarkResult().with(measured.intervals(), peakShape.bodyBytes());
-        result.with(measured.latencies());
-        result.with("peakPerSecond", peak);
-        result.with("offeredPerSecond", (total.messages() + total.failures()) / total.seconds());
-        result.with("goodputPerSecond", total.rate());
-        result.with("goodputShare", total.rate() / peak);
-        result.with("refusedRetryable", retryable.doubleValue());
-        result.with("refusedForGood", permanently.doubleValue());
+        BenchmarkResult result = new BenchmarkResult().withMetric(measured.intervals(), peakShape.bodyBytes());
+        result.withMetric(measured.latencies());
+        result.withMetric("peakPerSecond", peak);
+        result.withMetric("offeredPerSecond", (total.messages() + total.failures()) / total.seconds());
+        result.withMetric("goodputPerSecond", total.rate());
+        result.withMetric("goodputShare", total.rate() / peak);
+        result.withMetric("refusedRetryable", retryable.doubleValue());
+        result.withMetric("refusedForGood", permanently.doubleValue());
         return result.withMemory(resident).withLargestMemory("residentMaxMiB", resident);
     }
 
-    private Sender countingErrors(Sender sender, Driver driver, LongAdder retryable, LongAdder permanently) {
+    private Sender errorCountingSender(Sender sender, Driver driver, LongAdder retryable, LongAdder permanently) {
         return new Sender() {
             @Override
             public void send(String topic, int queue, byte[] body, Driver.Completion completion) throws Exception {

@@ -44,10 +44,10 @@ final class ProducerBenchmark {
             } finally {
                 load.stop();
             }
-            load.requireAcknowledged();
-            BenchmarkResult result = new BenchmarkResult().with(measured.intervals(), profile.bodyBytes());
+            load.requireAnyMessageAcknowledged();
+            BenchmarkResult result = new BenchmarkResult().withMetric(measured.intervals(), profile.bodyBytes());
             if (measured.latencies().getTotalCount() > 0) {
-                result.with(measured.latencies());
+                result.withMetric(measured.latencies());
             }
             result.withMemory(context.meter().residentMebibytes());
             counters.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
@@ -74,18 +74,18 @@ final class ProducerBenchmark {
         if (messages <= 0 || bytes <= 0) {
             return;
         }
-        result.with("logBytesPerMessage", bytes / messages);
+        result.withMetric("logBytesPerMessage", bytes / messages);
         if (fsyncs <= 0) {
             return;
         }
-        result.with("messagesPerFsync", messages / fsyncs);
+        result.withMetric("messagesPerFsync", messages / fsyncs);
         if (directory.isPresent()) {
             int batchBytes = (int) Math.min(DiskWriteBenchmark.BATCH_BYTES_MAX, Math.max(1, bytes / fsyncs));
             context.printProgress("raw disk throughput: three writers, %,d bytes and an fsync at a time", batchBytes);
             DiskWriteBenchmark.DiskResult limit = DiskWriteBenchmark.measure(directory.get(), batchBytes);
-            result.with("diskLimitBatchBytes", batchBytes);
-            result.with("diskLimitMegabytesPerSecond", limit.writerBytesPerSecond() / 1e6);
-            result.with("diskLimitMessagesPerSecond", limit.writerBytesPerSecond() * messages / bytes);
+            result.withMetric("diskLimitBatchBytes", batchBytes);
+            result.withMetric("diskLimitMegabytesPerSecond", limit.writerBytesPerSecond() / 1e6);
+            result.withMetric("diskLimitMessagesPerSecond", limit.writerBytesPerSecond() * messages / bytes);
         }
     }
 }

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 final class ReplicaMetricsScraper {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Pattern NAME_END = Pattern.compile("[{ ]");
+    private static final Pattern METRIC_NAME_END = Pattern.compile("[{ ]");
     private static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -45,7 +45,7 @@ final class ReplicaMetricsScraper {
     static Map<String, Double> parse(String text) {
         Map<String, Double> metrics = new HashMap<>();
         text.lines().filter(line -> !line.startsWith("#") && !line.isBlank()).forEach(line -> {
-            String name = NAME_END.split(line, 2)[0];
+            String name = METRIC_NAME_END.split(line, 2)[0];
             metrics.merge(name, Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)), Double::sum);
         });
         return metrics;

@@ -43,7 +43,7 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
     }
 
     /** Starts to send bodies of this total size to the topic. */
-    void divertToTopic(String topic, long bytes) {
+    void divertSendsToTopic(String topic, long bytes) {
         quietTopic = topic;
         quietTopicMessagesLeft.set(bytes / BODY_BYTES);
     }

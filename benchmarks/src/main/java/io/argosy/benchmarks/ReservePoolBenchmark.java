@@ -97,7 +97,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFac
                 for (int round = firstRound; round <= rounds; round++) {
                     String topic = "quiet-" + round;
                     load.createTopic(topic);
-                    load.divertToTopic(topic, backlogBytes);
+                    load.divertSendsToTopic(topic, backlogBytes);
                     Map<Phase, Sample> samples = new EnumMap<>(Phase.class);
                     for (Phase phase : Phase.values()) {
                         Sample sample = sample(cluster, load, phase, logBytes, backlogBytes);

@@ -55,7 +55,7 @@ public final class TlsOptions {
         return defaults.of(option).map(Boolean::parseBoolean).orElse(false);
     }
 
-    private Optional<Path> file(@Nullable Path given, String option) {
+    private Optional<Path> pathOrDefault(@Nullable Path given, String option) {
         return Optional.ofNullable(given).or(() -> defaults.of(option).map(Path::of));
     }
 
@@ -77,15 +77,15 @@ public final class TlsOptions {
     }
 
     public Optional<Path> caFile() {
-        return caFile == null && isInsecure() ? Optional.empty() : file(caFile, "tls-ca");
+        return caFile == null && isInsecure() ? Optional.empty() : pathOrDefault(caFile, "tls-ca");
     }
 
     /** Duplicates {@code PemFiles}, because benchmarks of other brokers run without Argosy's libraries. */
     public record ClientCertificate(Path certificateChain, Path key) {}
 
     public Optional<ClientCertificate> certificate() {
-        return file(certificate, "tls-certificate")
-                .flatMap(chain -> file(key, "tls-key").map(its -> new ClientCertificate(chain, its)));
+        return pathOrDefault(certificate, "tls-certificate")
+                .flatMap(chain -> pathOrDefault(key, "tls-key").map(its -> new ClientCertificate(chain, its)));
     }
 
     /** Returns why the options are invalid, or empty if they are valid. */
@@ -97,8 +97,8 @@ public final class TlsOptions {
         if (trusted.isPresent()) {
             return Optional.of("--tls-ca: cannot read " + trusted.get());
         }
-        return file(certificate, "tls-certificate").isPresent()
-                        != file(key, "tls-key").isPresent()
+        return pathOrDefault(certificate, "tls-certificate").isPresent()
+                        != pathOrDefault(key, "tls-key").isPresent()
                 ? Optional.of("--tls-certificate and --tls-key must be used together")
                 : Optional.empty();
     }
@@ -107,7 +107,7 @@ public final class TlsOptions {
      * Returns the TLS options in effect, including defaults, so that they can be passed to another command. The keys
      * are the long option names without leading dashes.
      */
-    public Map<String, String> options() {
+    public Map<String, String> effectiveOptions() {
         Map<String, String> options = new LinkedHashMap<>();
         if (isInsecure()) {
             options.put("tls-insecure", "true");

@@ -12,7 +12,7 @@ import java.time.Duration;
  */
 record WarmUpAndMeasureTimes(Duration warmUp, Duration measurementDuration, Duration intervalDuration) {
 
-    private static final double EXTENSION_FACTOR = 1.5;
+    private static final double MEASUREMENT_DURATION_FACTOR_MAX = 1.5;
 
     WarmUpAndMeasureTimes {
         if (measurementDuration.compareTo(intervalDuration) < 0) {
@@ -21,6 +21,6 @@ record WarmUpAndMeasureTimes(Duration warmUp, Duration measurementDuration, Dura
     }
 
     Duration durationMax() {
-        return Duration.ofNanos((long) (measurementDuration.toNanos() * EXTENSION_FACTOR));
+        return Duration.ofNanos((long) (measurementDuration.toNanos() * MEASUREMENT_DURATION_FACTOR_MAX));
     }
 }

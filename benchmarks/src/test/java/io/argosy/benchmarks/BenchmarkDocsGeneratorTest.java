@@ -34,7 +34,7 @@ class BenchmarkDocsGeneratorTest {
     }
 
     @Test
-    void publishingWritesMediansRangesAndRoundsButNotTheBaseline(@TempDir Path root) throws IOException {
+    void publishedPagesShowSummaryStatisticsAndOmitBaselineResults(@TempDir Path root) throws IOException {
         for (Path page : BenchmarkDocsGenerator.generate(ROOT).keySet()) {
             Path copy = root.resolve(ROOT.relativize(page));
             Files.createDirectories(copy.getParent());
@@ -42,7 +42,7 @@ class BenchmarkDocsGeneratorTest {
         }
         addRounds("a", "1", ComparisonResultLine.ARGOSY, 3000, 1000, 9000);
         addRounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
-        addRounds("a", "1", ComparisonResultLine.BASELINE, 777);
+        addRounds("a", "1", ComparisonResultLine.SYSTEM_ARGOSY_BASELINE, 777);
         lines.add(new ComparisonResultLine(
                 Kind.FAILURE, "a", "1", WORKLOAD, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
 
@@ -65,8 +65,9 @@ class BenchmarkDocsGeneratorTest {
         addRounds("a", "3", ComparisonResultLine.ARGOSY, 70);
 
         assertThat(new ComparisonResults(lines)
-                        .latest()
-                        .medianAndRange(WORKLOAD, ComparisonResultLine.ARGOSY, ComparisonMetricNames.RATE))
+                        .forLatestCommit()
+                        .medianAndRange(
+                                WORKLOAD, ComparisonResultLine.ARGOSY, ComparisonMetricNames.MESSAGES_PER_SECOND))
                 .contains(new MedianAndRange(30, 20, 40));
     }
 
@@ -75,7 +76,7 @@ class BenchmarkDocsGeneratorTest {
         addRounds("a", "1", ComparisonResultLine.KAFKA, 90, 90);
         addRounds("b", "2", ComparisonResultLine.ARGOSY, 20);
 
-        assertThat(new ComparisonResults(lines).latest().lines())
+        assertThat(new ComparisonResults(lines).forLatestCommit().lines())
                 .extracting(ComparisonResultLine::commit)
                 .containsExactly("b");
     }
@@ -89,7 +90,7 @@ class BenchmarkDocsGeneratorTest {
                     WORKLOAD,
                     system,
                     i + 1,
-                    Map.of(ComparisonMetricNames.RATE, rates[i]),
+                    Map.of(ComparisonMetricNames.MESSAGES_PER_SECOND, rates[i]),
                     Map.of()));
         }
     }

@@ -1,9 +1,9 @@
 package io.argosy.benchmarks;
 
 import static io.argosy.benchmarks.ComparisonResultLine.ARGOSY;
-import static io.argosy.benchmarks.ComparisonResultLine.BASELINE;
 import static io.argosy.benchmarks.ComparisonResultLine.KAFKA;
 import static io.argosy.benchmarks.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.ComparisonResultLine.SYSTEM_ARGOSY_BASELINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.benchmarks.BrokerComparisonRunner.Part;
@@ -29,7 +29,7 @@ class BrokerComparisonRunnerTest {
     @TempDir
     Path directory;
 
-    private final List<String> steps = new ArrayList<>();
+    private final List<String> recordedSteps = new ArrayList<>();
     private final FakeSystem kafka = new FakeSystem();
     private final FakeSystem rocketmq = new FakeSystem();
     private final List<ComparisonResultLine> lines = new ArrayList<>();
@@ -39,15 +39,15 @@ class BrokerComparisonRunnerTest {
         ComparisonResults results = run(Part.values());
 
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
-            assertThat(results.of(Kind.ROUND, row, row.referenceSystem()))
+            assertThat(results.linesMatching(Kind.ROUND, row, row.referenceSystem()))
                     .as("%s", row)
                     .hasSize(5);
-            assertThat(results.of(Kind.ROUND, row, ARGOSY))
+            assertThat(results.linesMatching(Kind.ROUND, row, ARGOSY))
                     .as("%s", row)
                     .hasSize(row == ComparisonWorkload.DISK ? 0 : 5);
         }
         assertThat(lines)
-                .filteredOn(line -> line.kind() == Kind.ROUND && line.system().equals(BASELINE))
+                .filteredOn(line -> line.kind() == Kind.ROUND && line.system().equals(SYSTEM_ARGOSY_BASELINE))
                 .extracting(ComparisonResultLine::row)
                 .containsOnly(
                         ComparisonWorkload.LATENCY, ComparisonWorkload.DRAIN, ComparisonWorkload.LATENCY_DURING_DRAIN);
@@ -70,17 +70,18 @@ class BrokerComparisonRunnerTest {
 
         ComparisonResults results = run(Part.values());
 
-        assertThat(results.of(Kind.FAILURE, ComparisonWorkload.THROUGHPUT_1K, KAFKA))
+        assertThat(results.linesMatching(Kind.FAILURE, ComparisonWorkload.THROUGHPUT_1K, KAFKA))
                 .hasSize(2);
-        assertThat(results.of(Kind.ROUND, ComparisonWorkload.THROUGHPUT_1K, ARGOSY))
+        assertThat(results.linesMatching(Kind.ROUND, ComparisonWorkload.THROUGHPUT_1K, ARGOSY))
                 .hasSize(5);
-        assertThat(results.of(Kind.ROUND, ComparisonWorkload.DRAIN, ARGOSY)).hasSize(5);
-        assertThat(results.of(Kind.ROUND, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
+        assertThat(results.linesMatching(Kind.ROUND, ComparisonWorkload.DRAIN, ARGOSY))
+                .hasSize(5);
+        assertThat(results.linesMatching(Kind.ROUND, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
                 .hasSize(5);
     }
 
     @Test
-    void warmUpLastsUntilCpuPerMessageStopsFallingWithinItsBounds() {
+    void warmUpEndsWhenCpuPerMessageStabilizesOrAtTheMaximumLength() {
         WarmUpPolicy warmUp = new WarmUpPolicy(4, 6);
 
         assertThat(warmUp.isFinished(List.of(10.0, 10.0, 10.0))).isFalse();
@@ -91,10 +92,10 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void unpublishedWorkloadsAlternateClustersAndWarmEachUpOnce() throws Exception {
-        runUnpublished(2, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
+    void unpublishedWorkloadsShareOneWarmUpPerClusterAndRound() throws Exception {
+        runCommandWorkloads(2, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
 
-        assertThat(String.join(", ", steps))
+        assertThat(String.join(", ", recordedSteps))
                 .isEqualTo("warm-up, 1 argosy produce-1k-4, 1 argosy sync-1k, stop, "
                         + "warm-up, 1 kafka produce-1k-4, 1 kafka sync-1k, stop, "
                         + "warm-up, 2 argosy produce-1k-4, 2 argosy sync-1k, stop, "
@@ -109,22 +110,22 @@ class BrokerComparisonRunnerTest {
                 {"row":"sync-1k","contestant":"kafka","run":"1"}
                 """);
 
-        runUnpublished(1, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
+        runCommandWorkloads(1, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
 
-        assertThat(steps).containsExactly("warm-up", "1 argosy sync-1k", "stop");
+        assertThat(recordedSteps).containsExactly("warm-up", "1 argosy sync-1k", "stop");
     }
 
     @Test
     void workloadThatChangesAClusterPermanentlyGetsItsOwnCluster() throws Exception {
-        runUnpublished(1, "--workloads failover,mixed,sync-1k --configurations argosy");
+        runCommandWorkloads(1, "--workloads failover,mixed,sync-1k --configurations argosy");
 
-        assertThat(String.join(", ", steps))
+        assertThat(String.join(", ", recordedSteps))
                 .isEqualTo("warm-up, 1 argosy sync-1k, stop, warm-up, 1 argosy failover, stop, 1 argosy mixed, stop");
     }
 
     @Test
     void timeLimitShortensWarmUpAndMeasurementAlike() throws Exception {
-        runUnpublished(1, "--workloads produce-1k-4 --configurations argosy,kafka --minutes 3");
+        runCommandWorkloads(1, "--workloads produce-1k-4 --configurations argosy,kafka --minutes 3");
 
         // Two cluster starts of 55 s, and 10 s around each measurement, leave 50 of 180 s.
         assertThat(kafka.lastCommand).containsSequence("--warm-up", "8", "--seconds", "16");
@@ -134,9 +135,9 @@ class BrokerComparisonRunnerTest {
     void failedCommandIsCountedAndLaterOnesStillRun() throws Exception {
         kafka.failing = true;
 
-        assertThat(runUnpublished(2, "--workloads idle --configurations argosy,kafka"))
+        assertThat(runCommandWorkloads(2, "--workloads idle --configurations argosy,kafka"))
                 .isEqualTo(2);
-        assertThat(steps).contains("2 argosy idle");
+        assertThat(recordedSteps).contains("2 argosy idle");
     }
 
     @Test
@@ -147,18 +148,18 @@ class BrokerComparisonRunnerTest {
         String configurations =
                 String.join(",", CommandWorkload.configurations().keySet());
 
-        runUnpublished(1, "--workloads " + parts + " --configurations " + configurations);
+        runCommandWorkloads(1, "--workloads " + parts + " --configurations " + configurations);
 
-        assertThat(steps)
+        assertThat(recordedSteps)
                 .filteredOn(step -> step.startsWith("1 "))
                 .doesNotHaveDuplicates()
                 .hasSameSizeAs(all);
     }
 
-    private int runUnpublished(int rounds, String options) throws Exception {
+    private int runCommandWorkloads(int rounds, String options) throws Exception {
         return CommandLine.populateCommand(new CommandWorkloadRunner(), options.split(" ", -1))
                 .run(
-                        workload -> workload.configuration().system().equals(KAFKA) ? kafka : new FakeSystem(),
+                        workload -> workload.configuration().systemName().equals(KAFKA) ? kafka : new FakeSystem(),
                         new BrokerComparisonRunner.Settings(rounds, 1),
                         directory,
                         "a");
@@ -166,7 +167,15 @@ class BrokerComparisonRunnerTest {
 
     private ComparisonResults run(Part... parts) throws Exception {
         new BrokerComparisonRunner(
-                        Map.of(ARGOSY, new FakeSystem(), BASELINE, new FakeSystem(), KAFKA, kafka, ROCKETMQ, rocketmq),
+                        Map.of(
+                                ARGOSY,
+                                new FakeSystem(),
+                                SYSTEM_ARGOSY_BASELINE,
+                                new FakeSystem(),
+                                KAFKA,
+                                kafka,
+                                ROCKETMQ,
+                                rocketmq),
                         () -> 500.0,
                         new BrokerComparisonRunner.Settings(5, 1),
                         (kind, row, system, round, figures, details) -> lines.add(
@@ -190,7 +199,7 @@ class BrokerComparisonRunnerTest {
             Map<String, String> labels = BENCH.parseArgs(arguments.toArray(String[]::new))
                     .subcommand()
                     .matchedOptionValue("--label", Map.of());
-            steps.add(
+            recordedSteps.add(
                     labels.isEmpty()
                             ? "warm-up"
                             : labels.get("run") + " " + labels.get("contestant") + " " + labels.get("row"));
@@ -202,7 +211,7 @@ class BrokerComparisonRunnerTest {
             if (failing) {
                 throw new IOException("the cluster did not start");
             }
-            return Map.of(ComparisonMetricNames.CPU, 10.0, ComparisonMetricNames.MESSAGES, 1000.0);
+            return Map.of(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE, 10.0, ComparisonMetricNames.MESSAGES, 1000.0);
         }
 
         @Override
@@ -211,19 +220,19 @@ class BrokerComparisonRunnerTest {
         }
 
         @Override
-        public boolean isWarm(Workload workload) {
+        public boolean isWarmedUpFor(Workload workload) {
             return warmedWorkloads.contains(workload);
         }
 
         @Override
-        public void markWarm(Workload workload) {
+        public void markWarmedUpFor(Workload workload) {
             warmedWorkloads.add(workload);
         }
 
         @Override
         public void stop() {
             warmedWorkloads.clear();
-            steps.add("stop");
+            recordedSteps.add("stop");
         }
     }
 }

@@ -19,20 +19,20 @@ class MeasurementSeriesTest {
         slices.add(interval(4, 100, 4));
         slices.add(interval(2, 300, 0));
 
-        assertThat(slices.quietCount()).isEqualTo(2);
-        assertThat(slices.quietSeconds()).isEqualTo(6);
+        assertThat(slices.undisturbedIntervalCount()).isEqualTo(2);
+        assertThat(slices.undisturbedSeconds()).isEqualTo(6);
         assertThat(slices.total().messages()).isEqualTo(700);
         assertThat(slices.total().rate()).isCloseTo(700 / 6.0, within(1e-9));
         assertThat(slices.total().totalServerCpu()).isCloseTo(3.0, within(1e-9));
     }
 
     @Test
-    void withoutQuietIntervalsAllCountAndTheResultIsNoisy() {
+    void seriesWithOnlyNoisyIntervalsUsesAllIntervalsAndIsFlagged() {
         MeasurementSeries slices = new MeasurementSeries();
         slices.add(interval(4, 400, 3));
         slices.add(interval(4, 200, 4));
 
-        assertThat(slices.hasQuietInterval()).isFalse();
+        assertThat(slices.hasUndisturbedInterval()).isFalse();
         assertThat(slices.total().rate()).isEqualTo(75);
     }
 
@@ -50,7 +50,7 @@ class MeasurementSeriesTest {
         IntervalMeasurements slice = new IntervalMeasurements(10, 1, 0, 0, Map.of(), 0.8, 0.9, 2);
 
         assertThat(slice.externalCpuShare()).isCloseTo(0.085, within(1e-9));
-        assertThat(slice.isUndisturbed()).isFalse();
+        assertThat(slice.hasLowExternalCpuLoad()).isFalse();
     }
 
     @Test

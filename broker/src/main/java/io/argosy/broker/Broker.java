@@ -100,7 +100,7 @@ public final class Broker implements AutoCloseable {
     static Broker start(
             BrokerConfig config, ConfigSource source, Disk disk, InstantSource clock, FatalErrorHandler fatalErrors) {
         BrokerConfig identified = config.hosts()
-                .map(hosts -> config.withReplica(new ReplicaIdFile(disk, config.dataDir()).read(hosts.ownSlot())))
+                .map(hosts -> config.withReplica(new ReplicaIdFile(disk, config.dataDir()).read(hosts.ownHostSlot())))
                 .orElse(config);
         return ComponentLifecycle.start(lifecycle ->
                 new Broker(new BrokerContext(identified, clock, fatalErrors), Optional.of(source), disk, lifecycle));
@@ -113,7 +113,7 @@ public final class Broker implements AutoCloseable {
         replica = new ReplicaWiring(context, disk, lifecycle);
         leader = replica.createLeaderWiring(lifecycle);
         listenerWiring = new BrokerListenerWiring(replica, leader, lifecycle);
-        raft = replica.run(listenerWiring.clientServer.relayServices(), lifecycle);
+        raft = replica.startReplica(listenerWiring.clientServer.relayServices(), lifecycle);
         TransactionCheckProgress transactionChecks = leader.startSchedulers(
                 listenerWiring.clientServer.transactionCheckDispatcher()::setCheckSource,
                 ProducerRpcMethods::encodeTransactionCheck,
@@ -160,8 +160,8 @@ public final class Broker implements AutoCloseable {
         BrokerMetrics metrics = replica.metrics;
         ReplicatedState state = replica.state;
         TopicTable topics = state.topics();
-        StoredMessageCounters published = state.publishApplier().stored();
-        StoredMessageCounters compact = state.compact().stored();
+        StoredMessageCounters published = state.publishApplier().storedMessageCounters();
+        StoredMessageCounters compact = state.compactBatchApplier().storedMessageCounters();
         metrics.registerCounter(
                 "argosy.publish", "Messages stored by this replica", () -> published.messages() + compact.messages());
         metrics.registerCounter(
@@ -214,7 +214,7 @@ public final class Broker implements AutoCloseable {
             replica.clientLimits.closeExcessConnections();
             context.clientTls.reload();
             context.credentials.reload();
-            leader.runChecks(admin::fetchFeatureLevel);
+            leader.runPeriodicTasks(admin::fetchFeatureLevel);
             ports.clusterSettingsSync.poll();
             ports.topicAndGroupSync.poll();
         };
@@ -238,7 +238,7 @@ public final class Broker implements AutoCloseable {
                 id -> isMember(replica.otherGroupRoutes, id),
                 replica.transport::peerRejectionReason,
                 ports.catchUpTracker);
-        readiness.addCheck("cluster", ports::removalNotice);
+        readiness.addCheck("cluster", ports::brokerGroupRemovedNotice);
         readiness.addCheck(
                 "replica",
                 () -> membership
@@ -261,7 +261,7 @@ public final class Broker implements AutoCloseable {
 
     /** Completes when this broker has stored a new replica ID, which takes effect only after a restart. */
     CompletableFuture<Void> replicaIdChanged() {
-        return membership.map(MembershipAgent::idChanged).orElseGet(CompletableFuture::new);
+        return membership.map(MembershipAgent::replicaIdChanged).orElseGet(CompletableFuture::new);
     }
 
     /** Returns the client address, with the port that was actually bound. */
@@ -281,7 +281,7 @@ public final class Broker implements AutoCloseable {
 
     /** Returns whether the applied log entries say that this broker group was removed from the cluster. */
     public boolean isRemoved() {
-        return listenerWiring.removalNotice().isPresent();
+        return listenerWiring.brokerGroupRemovedNotice().isPresent();
     }
 
     /** Returns the replicated state of the broker group's backup, as far as this replica has applied it. */
@@ -302,7 +302,7 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Returns whether the broker group is at the highest feature level that this version supports. */
-    public boolean hasAllFeatures() {
+    public boolean isAtLatestFeatureLevel() {
         return replica.state.features().current() == Feature.LEVEL_SUPPORTED;
     }
 

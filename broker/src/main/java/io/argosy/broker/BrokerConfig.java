@@ -43,7 +43,7 @@ import java.util.stream.Collectors;
  * @param topics the defaults for new topics
  * @param memory the memory limits
  * @param registrationHeartbeat the interval between heartbeats to name servers
- * @param groupExpiry how long a consumer group may have neither clients nor progress before topics stop retaining its
+ * @param consumerGroupExpiry how long a consumer group may have neither clients nor progress before topics stop retaining its
  *     unread messages; zero for no limit
  * @param backup the object store and the timing of the continuous backup
  */
@@ -65,7 +65,7 @@ public record BrokerConfig(
         TopicDefaults topics,
         Memory memory,
         Duration registrationHeartbeat,
-        Duration groupExpiry,
+        Duration consumerGroupExpiry,
         BackupConfig backup) {
 
     public BrokerConfig {
@@ -102,7 +102,7 @@ public record BrokerConfig(
     }
 
     /** Returns the defaults for an embedded broker, which listens on its addresses in {@code replicas}. */
-    public static BrokerConfig local(
+    public static BrokerConfig forEmbeddedBroker(
             int replica,
             SortedMap<Integer, ReplicaAddresses> replicas,
             HostPort ops,
@@ -136,33 +136,33 @@ public record BrokerConfig(
     }
 
     public BrokerConfig withGroup(String other) {
-        return with(other, replica, listen, tls, raft, backup);
+        return copyWith(other, replica, listen, tls, raft, backup);
     }
 
     /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
-        return with(group, replica, listen, tls, other, backup);
+        return copyWith(group, replica, listen, tls, other, backup);
     }
 
     /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
-        return with(group, replica, other, tls, raft, backup);
+        return copyWith(group, replica, other, tls, raft, backup);
     }
 
     public BrokerConfig withTls(ServerTlsConfig other) {
-        return with(group, replica, listen, other, raft, backup);
+        return copyWith(group, replica, listen, other, raft, backup);
     }
 
     public BrokerConfig withBackup(BackupConfig other) {
-        return with(group, replica, listen, tls, raft, other);
+        return copyWith(group, replica, listen, tls, raft, other);
     }
 
     /** Returns a copy with another replica ID, as after a disk replacement. Requires a configured host list. */
     BrokerConfig withReplica(int id) {
-        return with(group, id, listen, tls, raft, backup);
+        return copyWith(group, id, listen, tls, raft, backup);
     }
 
-    private BrokerConfig with(
+    private BrokerConfig copyWith(
             String newGroup,
             int newReplica,
             Listen newListen,
@@ -187,13 +187,13 @@ public record BrokerConfig(
                 topics,
                 memory,
                 registrationHeartbeat,
-                groupExpiry,
+                consumerGroupExpiry,
                 newBackup);
     }
 
     /** Returns the configured addresses of a replica or, with a host list, of the host that the ID belongs to. */
     public Optional<ReplicaAddresses> addressesOf(int replicaId) {
-        return hosts.flatMap(list -> list.addressesAt(HostList.slotOf(replicaId)))
+        return hosts.flatMap(list -> list.addressesAt(HostList.hostSlotOf(replicaId)))
                 .or(() -> Optional.ofNullable(replicas.get(replicaId)));
     }
 

@@ -43,8 +43,8 @@ final class BrokerConfigKeys {
 
     private static final ConfigValueType<Integer> REPLICA_ID = ConfigValueType.integer(1, 1023);
     private static final ElectionTiming TIMING = ElectionTiming.DEFAULT;
-    private static final RaftConfig.ReplicationLimits LIMITS = RaftConfig.ReplicationLimits.DEFAULT;
-    private static final RaftConfig.StorageConfig STORAGE = RaftConfig.StorageConfig.DEFAULT;
+    private static final RaftConfig.ReplicationLimits DEFAULT_REPLICATION_LIMITS = RaftConfig.ReplicationLimits.DEFAULT;
+    private static final RaftConfig.StorageConfig DEFAULT_STORAGE_CONFIG = RaftConfig.StorageConfig.DEFAULT;
 
     static final ConfigKey<String> GROUP = ConfigKey.of(
             "group",
@@ -97,7 +97,7 @@ final class BrokerConfigKeys {
             0,
             "Maximum client connections per IP address; 0 means unlimited. All clients behind a proxy"
                     + " share one address");
-    static final ConfigKey<OpenTo> CLIENT_OPEN_TO = ConfigKey.of(
+    static final ConfigKey<OpenTo> CLIENT_ANONYMOUS_ACCESS_SCOPE = ConfigKey.of(
             "client.openTo",
             ConfigValueType.oneOf(OpenTo.class),
             OpenTo.EVERYBODY,
@@ -117,7 +117,7 @@ final class BrokerConfigKeys {
     static final ConfigKey<Integer> OPS_PORT =
             ConfigKey.of("ops.port", ServerConfigKeys.PORT, 10914, "Port for /metrics, /livez and /readyz");
 
-    static final ConfigKey<Duration> TICK = ConfigKey.of(
+    static final ConfigKey<Duration> RAFT_TICK = ConfigKey.of(
             "raft.tick",
             ConfigValueType.duration(Duration.ofMillis(1), Duration.ofSeconds(1)),
             TIMING.tick(),
@@ -128,78 +128,78 @@ final class BrokerConfigKeys {
             TIMING.heartbeat(),
             "Interval between leader heartbeats; at least one tick. A longer interval detects a failed"
                     + " leader later, and a shorter one uses more CPU");
-    static final ConfigKey<Duration> ELECTION_MIN = ConfigKey.of(
+    static final ConfigKey<Duration> ELECTION_TIMEOUT_MIN = ConfigKey.of(
             "raft.electionMin",
             ConfigValueType.duration(Duration.ofMillis(15), Duration.ofMinutes(1)),
             TIMING.electionMin(),
             "Minimum election timeout; at least 3 heartbeats. A value shorter than GC or disk pauses"
                     + " causes unnecessary elections");
-    static final ConfigKey<Duration> ELECTION_MAX = ConfigKey.of(
+    static final ConfigKey<Duration> ELECTION_TIMEOUT_MAX = ConfigKey.of(
             "raft.electionMax",
             ConfigValueType.duration(Duration.ofMillis(20), Duration.ofMinutes(2)),
             TIMING.electionMax(),
             "Maximum election timeout. A value close to raft.electionMin makes split votes more likely");
-    static final ConfigKey<Long> BATCH_BYTES = ConfigKey.of(
+    static final ConfigKey<Long> RAFT_BATCH_BYTES = ConfigKey.of(
             "raft.batchBytes",
             ConfigValueType.bytes(4 * KIB, 64 * MIB),
-            (long) LIMITS.batchBytesMax(),
+            (long) DEFAULT_REPLICATION_LIMITS.batchBytesMax(),
             "Maximum size of one write to the disk or to a follower");
-    static final ConfigKey<Long> WINDOW_BYTES = ConfigKey.of(
+    static final ConfigKey<Long> RAFT_WINDOW_BYTES = ConfigKey.of(
             "raft.windowBytes",
             ConfigValueType.bytes(64 * KIB, GIB),
-            (long) LIMITS.inflightBytesMax(),
+            (long) DEFAULT_REPLICATION_LIMITS.inflightBytesMax(),
             "Maximum unacknowledged bytes in flight to one follower. A small value limits throughput on a"
                     + " fast network");
     static final ConfigKey<Long> UNCOMMITTED_BYTES = ConfigKey.of(
             "raft.uncommittedBytes",
             ConfigValueType.bytes(MIB, 8 * GIB),
-            LIMITS.uncommittedBytesMax(),
+            DEFAULT_REPLICATION_LIMITS.uncommittedBytesMax(),
             "Maximum size of uncommitted log entries. Above it, sends are rejected with a retryable error");
     static final ConfigKey<Long> TAIL_CACHE = ConfigKey.of(
             "raft.tailCacheBytes",
             ConfigValueType.bytes(MIB, 64 * GIB),
-            LIMITS.tailCacheBytes(),
+            DEFAULT_REPLICATION_LIMITS.tailCacheBytes(),
             "Heap cache of the newest log entries for followers and consumers");
     static final ConfigKey<Integer> READER_THREADS = ConfigKey.of(
             "raft.readerThreads",
             ConfigValueType.integer(1, 64),
-            LIMITS.readerThreads(),
+            DEFAULT_REPLICATION_LIMITS.readerThreads(),
             "Number of threads that read old log entries from disk");
     static final ConfigKey<Long> CATCHUP_RATE = ConfigKey.of(
             "raft.catchupBytesPerSecond",
             ConfigValueType.bytes(64 * KIB, 64 * GIB),
-            LIMITS.catchupBytesPerSecond(),
+            DEFAULT_REPLICATION_LIMITS.catchupBytesPerSecond(),
             "Maximum rate at which this replica downloads snapshots and missing log segments. A high rate"
                     + " slows down sends; with a low rate, the replica may never catch up");
     static final ConfigKey<Duration> SCRUB_INTERVAL = ConfigKey.of(
             "raft.scrubInterval",
             ConfigValueType.duration(Duration.ZERO, Duration.ofDays(366)),
-            STORAGE.scrub().interval(),
+            DEFAULT_STORAGE_CONFIG.scrub().interval(),
             "Period in which a background scrub verifies the checksums of all files and repairs"
                     + " corruption. With 0s, only 'argosy raft scrub' starts a scrub");
     static final ConfigKey<Long> SCRUB_RATE = ConfigKey.of(
             "raft.scrubBytesPerSecond",
             ConfigValueType.bytes(64 * KIB, 64 * GIB),
-            STORAGE.scrub().bytesPerSecond(),
+            DEFAULT_STORAGE_CONFIG.scrub().bytesPerSecond(),
             "Maximum read rate of a scrub; use about 5% of the disk's throughput. A high rate slows down"
                     + " sends; with a low rate, a scrub takes longer than raft.scrubInterval");
     static final ConfigKey<FlushMode> FLUSH = ConfigKey.of(
             "flush",
             ConfigValueType.oneOf(FlushMode.class),
-            STORAGE.flush(),
+            DEFAULT_STORAGE_CONFIG.flush(),
             "When a send is acknowledged: after a majority has it on disk (fsync) or in memory (async)."
                     + " With async, the latest messages are lost if a majority fails at once. This key applies only"
                     + " at bootstrap; use `argosy raft flush` to change the mode later");
     static final ConfigKey<Long> SEGMENT_SIZE = ConfigKey.of(
             "raft.segmentSize",
             ConfigValueType.bytes(MIB, 2 * GIB - MIB),
-            STORAGE.segmentBytes(),
+            DEFAULT_STORAGE_CONFIG.segmentBytes(),
             "Size of a log segment file; at most an eighth of raft.maxBytes. Disk space is freed one"
                     + " segment at a time");
-    static final ConfigKey<Long> MAX_BYTES = ConfigKey.of(
+    static final ConfigKey<Long> RAFT_MAX_BYTES = ConfigKey.of(
             "raft.maxBytes",
             ConfigValueType.bytes(0, 1024 * TIB),
-            STORAGE.maxBytes(),
+            DEFAULT_STORAGE_CONFIG.maxBytes(),
             "Maximum size of the log. Near this limit, the broker deletes the oldest messages, except unread"
                     + " ones that fit the reserve pool, and then rejects sends;"
                     + " see docs/concepts/retention.md. 0 means the current size"
@@ -230,7 +230,7 @@ final class BrokerConfigKeys {
                     + " unread messages from a full log. Its settings and offsets"
                     + " are kept. 0s means never");
 
-    static final ConfigKey<Long> MEMORY_STATE = ConfigKey.of(
+    static final ConfigKey<Long> STATE_STORE_MEMORY = ConfigKey.of(
             "memory.stateBytes",
             ConfigValueType.bytes(8 * MIB, 64 * GIB),
             BrokerConfig.Memory.DEFAULT.stateBytes(),
@@ -252,8 +252,8 @@ final class BrokerConfigKeys {
     static final List<ConfigKey<?>> ALL = List.of(
             GROUP,
             HostKeys.HOSTS,
-            HostKeys.SELF,
-            HostKeys.BOOTSTRAP_AT,
+            HostKeys.OWN_HOST,
+            HostKeys.BOOTSTRAP_TIME,
             REPLICA,
             REPLICAS,
             PEER_ADDRESS_OVERRIDES,
@@ -269,7 +269,7 @@ final class BrokerConfigKeys {
             ServerConfigKeys.CLIENT_TLS_USER_CA,
             CLIENT_CONNECTIONS_PER_ADDRESS,
             ServerConfigKeys.CLIENT_REMOTING,
-            CLIENT_OPEN_TO,
+            CLIENT_ANONYMOUS_ACCESS_SCOPE,
             PEER_HOST,
             PEER_PORT,
             ServerConfigKeys.PEER_TLS,
@@ -281,12 +281,12 @@ final class BrokerConfigKeys {
             ServerConfigKeys.OPS_HOST,
             OPS_PORT,
             FLUSH,
-            TICK,
+            RAFT_TICK,
             HEARTBEAT,
-            ELECTION_MIN,
-            ELECTION_MAX,
-            BATCH_BYTES,
-            WINDOW_BYTES,
+            ELECTION_TIMEOUT_MIN,
+            ELECTION_TIMEOUT_MAX,
+            RAFT_BATCH_BYTES,
+            RAFT_WINDOW_BYTES,
             UNCOMMITTED_BYTES,
             TAIL_CACHE,
             READER_THREADS,
@@ -294,12 +294,12 @@ final class BrokerConfigKeys {
             SCRUB_INTERVAL,
             SCRUB_RATE,
             SEGMENT_SIZE,
-            MAX_BYTES,
+            RAFT_MAX_BYTES,
             TOPIC_AUTO_CREATE,
             TOPIC_QUEUES,
             TOPIC_RETENTION,
             GROUP_EXPIRY,
-            MEMORY_STATE,
+            STATE_STORE_MEMORY,
             MEMORY_BUFFERED_REQUESTS,
             BackupConfigKeys.URL,
             BackupConfigKeys.KEY_FILE,
@@ -330,16 +330,19 @@ final class BrokerConfigKeys {
             throw new ConfigException(conflicts);
         }
         ElectionTiming timing = config.build(
-                ELECTION_MIN,
-                c -> new ElectionTiming(c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
+                ELECTION_TIMEOUT_MIN,
+                c -> new ElectionTiming(
+                        c.get(RAFT_TICK), c.get(HEARTBEAT), c.get(ELECTION_TIMEOUT_MIN), c.get(ELECTION_TIMEOUT_MAX)));
         ServerTlsConfig tls = ServerConfigKeys.tlsConfig(config);
         Optional<HostList> hosts = HostKeys.hostList(config, OwnSlotFinder.SYSTEM);
         return config.build(
                 REPLICAS,
                 c -> new BrokerConfig(
                         c.get(GROUP),
-                        hosts.map(HostList::ownSlot).or(() -> c.get(REPLICA)).orElseThrow(),
-                        hosts.map(list -> list.replicas(list.ownSlot())).orElseGet(() -> replicas(c)),
+                        hosts.map(HostList::ownHostSlot)
+                                .or(() -> c.get(REPLICA))
+                                .orElseThrow(),
+                        hosts.map(list -> list.replicas(list.ownHostSlot())).orElseGet(() -> replicas(c)),
                         hosts,
                         c.get(PEER_ADDRESS_OVERRIDES),
                         HostKeys.listenAddresses(c, hosts),
@@ -349,11 +352,11 @@ final class BrokerConfigKeys {
                         tls,
                         c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
                         c.get(ServerConfigKeys.CLIENT_REMOTING),
-                        c.get(CLIENT_OPEN_TO),
+                        c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
                         new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),
                         new TopicDefaults(
                                 new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)), c.get(TOPIC_RETENTION)),
-                        new BrokerConfig.Memory(c.get(MEMORY_STATE), c.get(MEMORY_BUFFERED_REQUESTS)),
+                        new BrokerConfig.Memory(c.get(STATE_STORE_MEMORY), c.get(MEMORY_BUFFERED_REQUESTS)),
                         c.get(REGISTRATION_HEARTBEAT),
                         c.get(GROUP_EXPIRY),
                         BackupConfigKeys.configOf(c)));
@@ -363,17 +366,17 @@ final class BrokerConfigKeys {
     private static List<String> conflicts(ResolvedConfig config) {
         List<String> conflicts = new ArrayList<>(HostKeys.conflicts(config));
         Duration heartbeat = config.get(HEARTBEAT);
-        Duration electionMin = config.get(ELECTION_MIN);
-        if (heartbeat.compareTo(config.get(TICK)) < 0) {
-            conflicts.add(config.conflictMessage("raft.heartbeat must be at least raft.tick", HEARTBEAT, TICK));
+        Duration electionMin = config.get(ELECTION_TIMEOUT_MIN);
+        if (heartbeat.compareTo(config.get(RAFT_TICK)) < 0) {
+            conflicts.add(config.conflictMessage("raft.heartbeat must be at least raft.tick", HEARTBEAT, RAFT_TICK));
         }
         if (electionMin.compareTo(heartbeat.multipliedBy(3)) < 0) {
             conflicts.add(config.conflictMessage(
-                    "raft.electionMin must be at least 3 times raft.heartbeat", ELECTION_MIN, HEARTBEAT));
+                    "raft.electionMin must be at least 3 times raft.heartbeat", ELECTION_TIMEOUT_MIN, HEARTBEAT));
         }
-        if (config.get(ELECTION_MAX).compareTo(electionMin) <= 0) {
+        if (config.get(ELECTION_TIMEOUT_MAX).compareTo(electionMin) <= 0) {
             conflicts.add(config.conflictMessage(
-                    "raft.electionMax must be above raft.electionMin", ELECTION_MAX, ELECTION_MIN));
+                    "raft.electionMax must be above raft.electionMin", ELECTION_TIMEOUT_MAX, ELECTION_TIMEOUT_MIN));
         }
         List<ListenAddressKeys> listeners = List.of(
                 new ListenAddressKeys(ServerConfigKeys.CLIENT_HOST, CLIENT_PORT),
@@ -401,7 +404,8 @@ final class BrokerConfigKeys {
     /** Returns a warning if the client port is open to the network and {@code client.openTo} is not set explicitly. */
     static Optional<String> openPortWarning(ResolvedConfig config) {
         String host = config.get(ServerConfigKeys.CLIENT_HOST);
-        return config.isDefault(CLIENT_OPEN_TO) && !AdvertisedListenerCheck.isLoopback(new HostPort(host, 0))
+        return config.isDefault(CLIENT_ANONYMOUS_ACCESS_SCOPE)
+                        && !AdvertisedListenerCheck.isLoopback(new HostPort(host, 0))
                 ? Optional.of(config.origin(ServerConfigKeys.CLIENT_HOST) + ": client.host is " + host
                         + ": until access control is on, every client that can connect has all permissions. Set"
                         + " 'client.openTo: this-machine' to require a user for remote clients, or 'client.openTo:"
@@ -435,8 +439,8 @@ final class BrokerConfigKeys {
 
     private static RaftConfig.ReplicationLimits replicationLimits(ResolvedConfig config) {
         return new RaftConfig.ReplicationLimits(
-                Math.toIntExact(config.get(BATCH_BYTES)),
-                Math.toIntExact(config.get(WINDOW_BYTES)),
+                Math.toIntExact(config.get(RAFT_BATCH_BYTES)),
+                Math.toIntExact(config.get(RAFT_WINDOW_BYTES)),
                 config.get(UNCOMMITTED_BYTES),
                 config.get(TAIL_CACHE),
                 config.get(READER_THREADS),
@@ -446,8 +450,8 @@ final class BrokerConfigKeys {
     private static RaftConfig.StorageConfig storageConfig(ResolvedConfig config) {
         return new RaftConfig.StorageConfig(
                 config.get(FLUSH),
-                segmentBytes(config.get(SEGMENT_SIZE), config.get(MAX_BYTES)),
-                config.get(MAX_BYTES),
+                segmentBytes(config.get(SEGMENT_SIZE), config.get(RAFT_MAX_BYTES)),
+                config.get(RAFT_MAX_BYTES),
                 new RaftConfig.ScrubConfig(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
     }
 

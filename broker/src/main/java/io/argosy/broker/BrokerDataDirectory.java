@@ -49,15 +49,15 @@ final class BrokerDataDirectory {
             BrokerContext context, Disk disk, ReplicaStopReasonExchange stops, ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         this.disk = disk;
-        restoreInfo = finishedRestore(config, disk);
+        restoreInfo = readCompletedRestoreInfo(config, disk);
         logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), fromFreeDiskSpace(disk, config.dataDir()));
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
         lifecycle.onStop("store", storeHolder);
-        config.hosts().ifPresent(hosts -> requireOwnStore(config, hosts, store, disk));
+        config.hosts().ifPresent(hosts -> requireStoreBelongsToThisReplica(config, hosts, store, disk));
         state = openState(
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
-                    stops.announce(
+                    stops.announceStopReason(
                             context.self.value(),
                             FatalErrorHandler.EXIT_STATE_CORRUPT,
                             "its state store files are corrupt; the next start moves them aside and rebuilds the state");
@@ -75,7 +75,7 @@ final class BrokerDataDirectory {
         }
     }
 
-    private static Optional<RestoreInfo> finishedRestore(BrokerConfig config, Disk disk) {
+    private static Optional<RestoreInfo> readCompletedRestoreInfo(BrokerConfig config, Disk disk) {
         RestoreFile file = restoreFile(config, disk);
         if (file.isUnfinished()) {
             throw new ServerStartException(
@@ -101,7 +101,7 @@ final class BrokerDataDirectory {
                     "data directory " + config.dataDir() + " is in use by another process; each replica needs its own",
                     e);
         } catch (CorruptStoreException e) {
-            throw rejectionError(config, e);
+            throw unusableDirectoryError(config, e);
         } catch (DiskFullException e) {
             throw diskFullError(config, e);
         } catch (IOException e) {
@@ -111,7 +111,8 @@ final class BrokerDataDirectory {
     }
 
     /** Rejects a data directory that, according to its stored Raft membership, belongs to another replica. */
-    private static void requireOwnStore(BrokerConfig config, HostList hosts, DiskReplicaStore store, Disk disk) {
+    private static void requireStoreBelongsToThisReplica(
+            BrokerConfig config, HostList hosts, DiskReplicaStore store, Disk disk) {
         Optional<RaftMember> other = store.membership().stream()
                 .flatMap(group -> group.members().stream())
                 .filter(member ->
@@ -119,11 +120,11 @@ final class BrokerDataDirectory {
                 .findFirst();
         if (other.isPresent()) {
             throw new ReplicaIdFile(disk, config.dataDir())
-                    .wrongHostError(other.get().id().value(), hosts.ownSlot());
+                    .wrongHostError(other.get().id().value(), hosts.ownHostSlot());
         }
     }
 
-    static ServerStartException rejectionError(BrokerConfig config, CorruptStoreException e) {
+    static ServerStartException unusableDirectoryError(BrokerConfig config, CorruptStoreException e) {
         String replacement = config.hosts().isPresent()
                 ? "move the directory's contents elsewhere and start the broker again"
                 : "start a new one with an unused id and an empty data directory, then run: argosy raft replace"

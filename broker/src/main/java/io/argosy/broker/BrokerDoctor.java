@@ -38,7 +38,7 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
      */
     public List<SystemCheckResult> runAllChecks(Optional<Path> configFile) {
         LinuxSystemInfo machine = configFile
-                .map(file -> LinuxSystemInfo.withRoot(fileSystemRoot).ofServer(BROKER_COMMANDS, file))
+                .map(file -> LinuxSystemInfo.withRoot(fileSystemRoot).ofRunningServerProcess(BROKER_COMMANDS, file))
                 .orElse(LinuxSystemInfo.withRoot(fileSystemRoot));
         List<SystemCheckResult> findings = new ArrayList<>(runSystemChecks(machine));
         BrokerConfig config;
@@ -74,7 +74,7 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
     }
 
     /** Returns one line per problem for {@code --check}. Omits checks that need a disk write or a DNS lookup. */
-    List<String> quickCheck(BrokerConfig config) {
+    List<String> runQuickSystemChecks(BrokerConfig config) {
         LinuxSystemInfo machine = LinuxSystemInfo.withRoot(fileSystemRoot);
         DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();

@@ -71,7 +71,7 @@ final class BrokerListenerWiring {
     final BrokerClientServer clientServer;
     final StartupCatchUpTracker catchUpTracker;
     final SettingsSyncStartupGate startupGate;
-    final BrokerGroupConnections otherGroups;
+    final BrokerGroupConnections otherBrokerGroupConnections;
     final ClusterSettingsSync clusterSettingsSync;
     final TopicAndGroupSettingsSync topicAndGroupSync;
     final ReplicaAddressBook addressBook;
@@ -83,7 +83,7 @@ final class BrokerListenerWiring {
     /** These futures complete later in startup, before the first request arrives. */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
-    private final CompletableFuture<MessageSearchWiring> messages = new CompletableFuture<>();
+    private final CompletableFuture<MessageSearchWiring> messageSearchWiring = new CompletableFuture<>();
     private final CompletableFuture<NameServerRegistrar> registrar = new CompletableFuture<>();
     private final CompletableFuture<RaftServer> raftServer = new CompletableFuture<>();
 
@@ -96,7 +96,7 @@ final class BrokerListenerWiring {
         BrokerMetrics metrics = replica.metrics;
         TopicTable topics = state.topics();
         LeadershipTracker leadership = leading.leadership();
-        leading.clients().onSimpleConsumer((group, read) -> {
+        leading.clients().addSimpleConsumerSubscriptionListener((group, read) -> {
             // Called when a RocketMQ SimpleConsumer connects. Such a consumer polls the cluster's broker groups (Raft
             // groups) one at a time, so its first poll may reach this broker group late. Record its start offsets now,
             // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
@@ -105,7 +105,7 @@ final class BrokerListenerWiring {
                 leading.consumeService().storeStartOffsets(group, read);
             }
         });
-        otherGroups = lifecycle.add(
+        otherBrokerGroupConnections = lifecycle.add(
                 "connections to other broker groups",
                 new BrokerGroupConnections(replica.otherGroupRoutes::groups, context.prover));
         topicAndGroupSync = new TopicAndGroupSettingsSync(
@@ -113,15 +113,15 @@ final class BrokerListenerWiring {
                 () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS_SYNC),
                 () -> state.features().isOn(Feature.RESERVES),
                 leading.proposer(),
-                otherGroups,
+                otherBrokerGroupConnections,
                 context.clock);
         startupGate = new SettingsSyncStartupGate(
                 state.settings(),
                 topics,
-                replica.otherGroupRoutes::possibleSettingsSources,
+                replica.otherGroupRoutes::possibleClusterSettingsSources,
                 topicAndGroupSync::isSynced);
-        replica.authorizer.denyUntil(startupGate::isOpen);
-        clusterSettingsSync = new ClusterSettingsSync(leading, otherGroups, startupGate, context.clock);
+        replica.authorizer.denyAllUntilSettingsSynced(startupGate::isOpen);
+        clusterSettingsSync = new ClusterSettingsSync(leading, otherBrokerGroupConnections, startupGate, context.clock);
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);
         state.machine().onRoleChange(leaderChanges::onRoleChange);
@@ -138,7 +138,7 @@ final class BrokerListenerWiring {
         var clientPort = new BrokerClientServer.Dependencies(
                 config.listen().client().resolve(),
                 context.clientTls,
-                metrics.metered(LeaderMethodTable.withQuotas(services)),
+                metrics.meteredDisk(LeaderMethodTable.withQuotas(services)),
                 RelayLimits.DEFAULT.withWaitingCallBytesMax(config.memory().bufferedRequestBytes()),
                 catchUpTracker,
                 () -> otherVotersFormMajority(replica.node.status()),
@@ -183,7 +183,7 @@ final class BrokerListenerWiring {
                 replica.authorizer,
                 replica.namespaces,
                 replica.quotas,
-                group -> settingsOf(state.consumerGroups().settings(group)),
+                group -> pushConsumerSettingsOf(state.consumerGroups().settings(group)),
                 addressBook::peerAddress,
                 replica.context.prover,
                 replica.clientLimits,
@@ -198,7 +198,7 @@ final class BrokerListenerWiring {
         RemotingMessageFinder finder = lifecycle.add(
                 "remoting message search",
                 new RemotingMessageFinder(
-                        messages,
+                        messageSearchWiring,
                         state.topics(),
                         state.queues(),
                         new QueueReader(replica.messageLog, state.topics(), state.savedMessages()),
@@ -225,7 +225,7 @@ final class BrokerListenerWiring {
                         replica.context.clock,
                         replica.context.nanoClock,
                         TransactionCheckScheduler.FIRST_CHECK_MILLIS,
-                        OpenTransactionScanner.ROWS_MAX),
+                        OpenTransactionScanner.ROWS_PER_SCAN_MAX),
                 replica.context.secret,
                 this::adminService,
                 (topic, queueCount, task) -> registrar.join().whenRegistered(topic, queueCount, task));
@@ -233,7 +233,7 @@ final class BrokerListenerWiring {
 
     /** Returns the admin service for the client port, which checks the permissions of its callers. */
     private ServerServiceDefinition adminService() {
-        return admin.join().userService();
+        return admin.join().adminServiceForClientPort();
     }
 
     /**
@@ -250,7 +250,7 @@ final class BrokerListenerWiring {
             ComponentLifecycle lifecycle) {
         BrokerContext context = replica.context;
         MessageSearchWiring stored = new MessageSearchWiring(replica, leader, lifecycle);
-        messages.complete(stored);
+        messageSearchWiring.complete(stored);
         raftServer.complete(raft);
         registrar.complete(registration.registrar);
         AdminDependencies dependencies = new AdminDependencies(
@@ -261,7 +261,7 @@ final class BrokerListenerWiring {
                 response -> addReplicaDetails(
                         registration.registrar,
                         response.setDrainedMillis(raft.remainingDrainTime().toMillis())),
-                replica.stops,
+                replica.stopReasonExchange,
                 checkProgress,
                 stored,
                 replica.authorizer,
@@ -271,7 +271,7 @@ final class BrokerListenerWiring {
                 new AdminDependencies.ProcessControls(
                         time -> {
                             raft.avoidLeadershipFor(time);
-                            registration.registrar.sendFullState();
+                            registration.registrar.sendFullRegistration();
                         },
                         request -> reloading.reload(request.getMayDelete()),
                         new ReplicaDiagnostics(replica, reloading.startupConfig())::collect,
@@ -337,18 +337,18 @@ final class BrokerListenerWiring {
             clientServer.closeListener();
             clientServer.awaitDrained(DRAIN_TIMEOUT);
         });
-        replica.state.topics().lifecycle().onChange(() -> replica.timers.schedule(0, this::closeIfRemoved));
-        closeIfRemoved();
+        replica.state.topics().lifecycle().onChange(() -> replica.timers.schedule(0, this::closeIfBrokerGroupRemoved));
+        closeIfBrokerGroupRemoved();
     }
 
-    private void closeIfRemoved() {
-        if (removalNotice().isPresent()) {
+    private void closeIfBrokerGroupRemoved() {
+        if (brokerGroupRemovedNotice().isPresent()) {
             clientServer.closeListener();
         }
     }
 
     /** Tells operators to stop this process if its broker group was removed from the cluster. */
-    Optional<String> removalNotice() {
+    Optional<String> brokerGroupRemovedNotice() {
         return replica.state.topics().brokerGroupStage() == BrokerGroupStage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
                 : Optional.empty();
@@ -361,7 +361,7 @@ final class BrokerListenerWiring {
      */
     private List<RouteSource.Replica> replicas() {
         RaftStatus status = replica.node.status();
-        Optional<Set<Integer>> remoting = replica.otherGroupRoutes.remotingReplicas();
+        Optional<Set<Integer>> remoting = replica.otherGroupRoutes.remotingEnabledReplicaIds();
         return addressBook.advertisedAddresses(status).stream()
                 .map(address -> {
                     ReplicaId id = new ReplicaId(address.getReplicaId());
@@ -426,10 +426,10 @@ final class BrokerListenerWiring {
     }
 
     /** Returns the settings for the consumer group's push consumers, including the retry policy. */
-    static ClientSettingsPolicy settingsOf(ConsumerGroupSettings group) {
+    static ClientSettingsPolicy pushConsumerSettingsOf(ConsumerGroupSettings group) {
         ClientSettingsPolicy all = ClientSettingsPolicy.DEFAULT;
-        return group.attempts().isEmpty() && group.retryDelays().isEmpty()
+        return group.deliveryAttempts().isEmpty() && group.retryDelays().isEmpty()
                 ? all
-                : all.withRedelivery(group.effectiveAttempts(), group.effectiveRetryDelays());
+                : all.withRedelivery(group.effectiveDeliveryAttempts(), group.effectiveRetryDelays());
     }
 }

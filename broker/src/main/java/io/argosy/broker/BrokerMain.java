@@ -80,12 +80,12 @@ public final class BrokerMain {
                         }
 
                         @Override
-                        public List<String> machineProblems() {
-                            return new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).quickCheck(bound);
+                        public List<String> systemSettingProblems() {
+                            return new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).runQuickSystemChecks(bound);
                         }
 
                         @Override
-                        public boolean mayHaveRunBefore() {
+                        public boolean serverMayHaveStartedBefore() {
                             return Files.exists(bound.dataDir());
                         }
                     };
@@ -98,7 +98,7 @@ public final class BrokerMain {
         Optional<ReplicaAddresses> self = Optional.ofNullable(config.replicas().get(config.replica()));
         try {
             return config.tls()
-                    .warnings(
+                    .certificateWarnings(
                             self.stream()
                                     .flatMap(told -> Stream.of(told.peer(), told.admin()))
                                     .map(HostPort::host)

@@ -36,7 +36,7 @@ final class BrokerSupervisor implements AutoCloseable {
      */
     static BrokerSupervisor start(Supplier<Broker> starter, FatalErrorHandler fatalErrors) {
         BrokerSupervisor supervisor = new BrokerSupervisor(starter, fatalErrors);
-        supervisor.restartOnIdChange();
+        supervisor.restartOnReplicaIdChange();
         return supervisor;
     }
 
@@ -44,7 +44,7 @@ final class BrokerSupervisor implements AutoCloseable {
         return broker;
     }
 
-    private void restartOnIdChange() {
+    private void restartOnReplicaIdChange() {
         var unused = broker().replicaIdChanged().thenRun(() -> {
             Thread thread = new Thread(this::restart, "broker-restart");
             // Between stopping the old broker and starting the new one, only this thread keeps the JVM alive.
@@ -60,7 +60,7 @@ final class BrokerSupervisor implements AutoCloseable {
         try {
             broker.close();
             broker = brokerFactory.get();
-            restartOnIdChange();
+            restartOnReplicaIdChange();
         } catch (RuntimeException | Error e) {
             log.error("the broker cannot restart with its new replica ID", e);
             ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;

@@ -65,10 +65,10 @@ public final class ClusterReadiness {
                         name(replica) + " uses feature level " + replica.featureLevel + ", not " + featureLevelMin);
             }
         }
-        return missingRoute(leaders, nameServer);
+        return describeMissingRoute(leaders, nameServer);
     }
 
-    private static Optional<String> missingRoute(List<ReplicaState> leaders, HostPort nameServer) {
+    private static Optional<String> describeMissingRoute(List<ReplicaState> leaders, HostPort nameServer) {
         ManagedChannel channel = PeerEndpoints.channelBuilder(nameServer.resolve(), RESPONSE_BYTES_MAX)
                 .build();
         try {

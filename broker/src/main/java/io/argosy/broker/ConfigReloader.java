@@ -68,14 +68,14 @@ final class ConfigReloader {
                     "nothing was changed because the configuration is invalid: " + String.join("; ", e.problems()));
         }
         ReloadResponse.Builder response = ReloadResponse.newBuilder().setStatus(AdminStatus.getDefaultInstance());
-        long maxBytes = now.get(BrokerConfigKeys.MAX_BYTES);
+        long maxBytes = now.get(BrokerConfigKeys.RAFT_MAX_BYTES);
         if (maxBytes != limit.maxBytes()) {
             boolean atOnce = fitsSegmentSize(maxBytes);
             Optional<String> loss = atOnce && !mayDelete ? dataLossWarning(maxBytes) : Optional.empty();
             if (loss.isPresent()) {
                 return response.setWouldDelete(loss.get()).build();
             }
-            response.addKeys(toReloadedKey(BrokerConfigKeys.MAX_BYTES, limit.maxBytes(), maxBytes)
+            response.addKeys(toReloadedKey(BrokerConfigKeys.RAFT_MAX_BYTES, limit.maxBytes(), maxBytes)
                     .setNeedsRestart(!atOnce));
             if (atOnce) {
                 log.info("configuration reloaded raft.maxBytes={} before={}", maxBytes, limit.maxBytes());
@@ -84,7 +84,7 @@ final class ConfigReloader {
             }
         }
         BrokerConfigKeys.ALL.stream()
-                .filter(key -> !key.equals(BrokerConfigKeys.MAX_BYTES))
+                .filter(key -> !key.equals(BrokerConfigKeys.RAFT_MAX_BYTES))
                 .forEach(key -> changeOf(key, source.get().startupConfig, now).ifPresent(response::addKeys));
         return response.build();
     }
@@ -102,7 +102,7 @@ final class ConfigReloader {
         return status.logBytes() >= kept && room < limit.logBytesMax(status.logBytes(), status.spareSegmentBytes())
                 ? Optional.of("the log has " + status.logBytes() + " bytes and would keep less than " + kept
                         + " with raft.maxBytes "
-                        + BrokerConfigKeys.MAX_BYTES.type().write(maxBytes)
+                        + BrokerConfigKeys.RAFT_MAX_BYTES.type().write(maxBytes)
                         + ": the oldest messages would be deleted, even if unread")
                 : Optional.empty();
     }

@@ -45,7 +45,7 @@ final class HostKeys {
             "address",
             "host:port",
             text -> {
-                var unused = addressForSlot(text, HostList.SLOTS_MAX);
+                var unused = addressForSlot(text, HostList.HOST_SLOTS_MAX);
                 return text;
             },
             text -> text);
@@ -57,13 +57,13 @@ final class HostKeys {
             "Hosts of the broker group, instead of replica and replicas. The list must be the same on all of them;"
                     + " append to it, but never reorder it. With host:port, the client, peer, admin and metrics"
                     + " ports are that port and the next three");
-    static final ConfigKey<Optional<String>> SELF = ConfigKey.of(
+    static final ConfigKey<Optional<String>> OWN_HOST = ConfigKey.of(
             "self",
             ConfigValueType.optional(ConfigValueType.text(Pattern.compile("\\S+"), "an entry of hosts, or 1 to 9")),
             Optional.empty(),
             "Entry of hosts that stands for this broker, or its position. By default, the entry with this"
                     + " machine's host name or one of its addresses");
-    static final ConfigKey<Optional<Instant>> BOOTSTRAP_AT = ConfigKey.of(
+    static final ConfigKey<Optional<Instant>> BOOTSTRAP_TIME = ConfigKey.of(
             "bootstrap.at",
             ConfigValueType.optional(new ConfigValueType<>(
                     "time", "a time such as 2027-01-15T09:00:00Z", HostKeys::parseTime, Instant::toString)),
@@ -96,8 +96,8 @@ final class HostKeys {
                 .forEach(key ->
                         conflicts.add("key '" + key.name() + "' must be set, in the file, as " + key.envVariable()
                                 + " or with --" + key.name() + "=... (allowed: "
-                                + key.type().allowedValues() + "), unless 'hosts' is set"));
-        Stream.of(SELF, BOOTSTRAP_AT)
+                                + key.type().allowedValuesDescription() + "), unless 'hosts' is set"));
+        Stream.of(OWN_HOST, BOOTSTRAP_TIME)
                 .filter(key -> isSet(config, key))
                 .forEach(key -> conflicts.add(config.conflictMessage(key.name() + " requires hosts", key)));
         if (config.get(ADVERTISED_CLIENT_ADDRESS)
@@ -123,10 +123,10 @@ final class HostKeys {
             return Optional.empty();
         }
         List<ReplicaAddresses> addresses = config.build(HOSTS, HostKeys::addresses);
-        int ownSlot = config.get(SELF)
-                .map(self -> config.build(SELF, c -> OwnSlotFinder.configuredSlot(hosts, self)))
+        int ownSlot = config.get(OWN_HOST)
+                .map(self -> config.build(OWN_HOST, c -> OwnSlotFinder.configuredSlot(hosts, self)))
                 .orElseGet(() -> config.build(HOSTS, c -> machine.detectLocalSlot(hosts)));
-        return Optional.of(new HostList(addresses, ownSlot, config.get(BOOTSTRAP_AT)));
+        return Optional.of(new HostList(addresses, ownSlot, config.get(BOOTSTRAP_TIME)));
     }
 
     private static List<ReplicaAddresses> addresses(ResolvedConfig config) {
@@ -163,7 +163,7 @@ final class HostKeys {
     /** If this broker's host entry is {@code host:port}, the default ports are that port and the next three. */
     static BrokerConfig.Listen listenAddresses(ResolvedConfig config, Optional<HostList> hosts) {
         OptionalInt own = hosts.map(
-                        list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
+                        list -> config.get(HOSTS).get(list.ownHostSlot() - 1).clientPort())
                 .orElse(OptionalInt.empty());
         return new BrokerConfig.Listen(
                 new HostPort(config.get(ServerConfigKeys.CLIENT_HOST), port(config, CLIENT_PORT, own, 0)),

@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
  */
 final class MaintenanceScheduler implements AutoCloseable {
 
-    static final long FLUSH_BYTES = 256L << 20;
+    static final long FLUSH_THRESHOLD_BYTES = 256L << 20;
     static final long FLUSH_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** How often to retry flushing the state store on a full disk. Success shows that there is space again. */
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -33,13 +33,13 @@ final class MaintenanceScheduler implements AutoCloseable {
     /** The delay before log retention is checked again while the Raft log is still deleting old segments. */
     private static final long RETENTION_RECHECK_MILLIS = 20;
 
-    private final BrokerStateMachine machine;
+    private final BrokerStateMachine stateMachine;
     private final LogRetention retention;
-    private final Runnable sampleTask;
+    private final Runnable metricsSamplingTask;
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final ScheduledThreadPoolExecutor thread;
-    private final ScheduledThreadPoolExecutor sampleThread =
+    private final ScheduledThreadPoolExecutor metricsSamplingThread =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("housekeeping"));
     private final AtomicBoolean retentionRequested = new AtomicBoolean();
     private long lastFlushNanos;
@@ -48,19 +48,19 @@ final class MaintenanceScheduler implements AutoCloseable {
     /**
      * Creates the scheduler.
      *
-     * @param sampleTask additional periodic work, such as sampling metrics, which runs twice a second
+     * @param metricsSamplingTask additional periodic work, such as sampling metrics, which runs twice a second
      * @param onFatal stops the replica when a task fails, because a state store that cannot be flushed cannot be
      *     trusted
      */
     MaintenanceScheduler(
-            BrokerStateMachine machine,
+            BrokerStateMachine stateMachine,
             LogRetention retention,
-            Runnable sampleTask,
+            Runnable metricsSamplingTask,
             LongSupplier nanoClock,
             Consumer<Throwable> onFatal) {
-        this.machine = machine;
+        this.stateMachine = stateMachine;
         this.retention = retention;
-        this.sampleTask = sampleTask;
+        this.metricsSamplingTask = metricsSamplingTask;
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
         this.lastFlushNanos = nanoClock.getAsLong();
@@ -71,14 +71,17 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     void start() {
         var unused = thread.scheduleWithFixedDelay(
-                () -> runOrStop(() -> runDueMaintenance(nanoClock.getAsLong())),
+                () -> runTreatingFailureAsFatal(() -> runDueMaintenance(nanoClock.getAsLong())),
                 CHECK_INTERVAL_MILLIS,
                 CHECK_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
-        unused = sampleThread.scheduleWithFixedDelay(
-                () -> runOrStop(sampleTask), CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-        machine.onApplied(entries -> {
-            if (retention.isCheckDueAfter(entries) && retentionRequested.compareAndSet(false, true)) {
+        unused = metricsSamplingThread.scheduleWithFixedDelay(
+                () -> runTreatingFailureAsFatal(metricsSamplingTask),
+                CHECK_INTERVAL_MILLIS,
+                CHECK_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
+        stateMachine.onApplied(entries -> {
+            if (retention.isCheckDueAfterApplying(entries) && retentionRequested.compareAndSet(false, true)) {
                 schedule(0, () -> {
                     retentionRequested.set(false);
                     checkRetention();
@@ -89,14 +92,14 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     private void schedule(long delayMillis, Runnable task) {
         try {
-            var unused = thread.schedule(() -> runOrStop(task), delayMillis, TimeUnit.MILLISECONDS);
+            var unused = thread.schedule(() -> runTreatingFailureAsFatal(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             // Safe to ignore: during shutdown, the replica may apply its last log entries and request a retention check
             // after this scheduler has been closed.
         }
     }
 
-    private void runOrStop(Runnable task) {
+    private void runTreatingFailureAsFatal(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
@@ -114,7 +117,7 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     private void runDueMaintenance(long nowNanos) {
         if (flushIsDue(nowNanos - lastFlushNanos)) {
-            machine.flush();
+            stateMachine.flush();
             lastFlushNanos = nowNanos;
         }
         // Check retention on every tick while log space is short, because a full log rejects sends until a retention
@@ -130,20 +133,21 @@ final class MaintenanceScheduler implements AutoCloseable {
     }
 
     private boolean flushIsDue(long sinceLastNanos) {
-        if (!machine.hasSpace()) {
+        if (!stateMachine.hasFreeDiskSpace()) {
             return sinceLastNanos >= DISK_FULL_RETRY_NANOS;
         }
-        long bytes = machine.unflushedBytes();
-        return bytes >= FLUSH_BYTES || (bytes > 0 && sinceLastNanos >= FLUSH_INTERVAL_NANOS);
+        long bytes = stateMachine.unflushedBytes();
+        return bytes >= FLUSH_THRESHOLD_BYTES || (bytes > 0 && sinceLastNanos >= FLUSH_INTERVAL_NANOS);
     }
 
     /** Stops the scheduler, and waits for a running state store flush or retention check to finish. */
     @Override
     public void close() {
         thread.shutdown();
-        sampleThread.shutdown();
+        metricsSamplingThread.shutdown();
         try {
-            if (!thread.awaitTermination(1, TimeUnit.MINUTES) || !sampleThread.awaitTermination(1, TimeUnit.MINUTES)) {
+            if (!thread.awaitTermination(1, TimeUnit.MINUTES)
+                    || !metricsSamplingThread.awaitTermination(1, TimeUnit.MINUTES)) {
                 throw new IllegalStateException(
                         "a flush of the state store or another periodic task has been running for a minute");
             }

@@ -63,9 +63,9 @@ final class RegistrationWiring {
         List<GroupRetries> all = new ArrayList<>();
         for (String name : state.consumerGroups().groups()) {
             ConsumerGroupSettings settings = state.consumerGroups().settings(name);
-            ClientSettingsPolicy own = BrokerListenerWiring.settingsOf(settings);
+            ClientSettingsPolicy own = BrokerListenerWiring.pushConsumerSettingsOf(settings);
             List<String> begun = settings.startsAtTheEnd()
-                    ? state.consumerGroups().ackModeTopicIds(name).stream()
+                    ? state.consumerGroups().topicIdsWithPerMessageAcks(name).stream()
                             .flatMap(topicId -> state.topics().topic(topicId).stream())
                             .map(TopicView::name)
                             .toList()
@@ -86,8 +86,8 @@ final class RegistrationWiring {
     void start() {
         leader.leadership().onChange(registrar::onRaftStateChanged);
         listenerWiring.catchUpTracker.whenCaughtUp(registrar::onRaftStateChanged);
-        replica.namespaces.onChange(registrar::sendFullState);
-        replica.state.topics().lifecycle().onChange(registrar::sendFullState);
+        replica.namespaces.onChange(registrar::sendFullRegistration);
+        replica.state.topics().lifecycle().onChange(registrar::sendFullRegistration);
         registrar.start();
         replica.otherGroupRoutes.start();
     }

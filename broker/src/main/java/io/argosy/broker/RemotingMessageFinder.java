@@ -203,7 +203,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             searchExecutor.executeFor(searcher.queue, () -> {
                 // Check the caller's read quota when the search starts running, not when it is queued. By then, the
                 // caller's earlier searches have been charged to the quota.
-                Optional<UserQuota> quota = quotas.of(() -> new AuthenticationResult(searcher.user, ""));
+                Optional<UserQuota> quota = quotas.quotaOf(() -> new AuthenticationResult(searcher.user, ""));
                 Optional<BrokerError> overQuota =
                         quota.flatMap(own -> own.exhaustedQuota(TrafficDirection.OUT, nanoClock.getAsLong())
                                 .map(usedUp -> own.reject(usedUp.quota())));

@@ -186,7 +186,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
             }
         });
         List<Path> files = new ArrayList<>(List.of(replica.context.config.secretFile()));
-        settings.ifPresent(config -> files.addAll(config.paths(SECRET_FILE_KEY.asMatchPredicate())));
+        settings.ifPresent(config -> files.addAll(config.filePathsOfMatchingKeys(SECRET_FILE_KEY.asMatchPredicate())));
         for (Path file : files) {
             if (Files.isRegularFile(file)) {
                 for (String line : new String(TextFileDecoder.toUtf8(read(file, KEY_FILE_BYTES_MAX)), UTF_8)

@@ -43,7 +43,7 @@ record ReplicaReadiness(
             return Optional.of("no leader is known, term " + now.term()
                     + rejectionReason.get().map(reason -> "; " + reason).orElse(""));
         }
-        return catchUpTracker.remainingWork();
+        return catchUpTracker.describeRemainingCatchUp();
     }
 
     private String operatorAdvice(ReplicaId self) {

@@ -41,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assembles one replica: its data directory, its replicated state, and the Raft node that {@link #run} starts. It also
+ * Assembles one replica: its data directory, its replicated state, and the Raft node that {@link #startReplica} starts. It also
  * holds the metrics, memory limits and timers that the whole broker shares.
  */
 final class ReplicaWiring {
@@ -56,7 +56,7 @@ final class ReplicaWiring {
     final BrokerMetrics metrics;
     final ReadinessChecks readiness = new ReadinessChecks();
     final MetricsAndHealthServer opsServer;
-    final ReplicaStopReasonExchange stops;
+    final ReplicaStopReasonExchange stopReasonExchange;
     final ClientLimits clientLimits;
     final BrokerDataDirectory directory;
     final ReplicatedState state;
@@ -71,9 +71,9 @@ final class ReplicaWiring {
     final UserQuotaRegistry quotas;
     final SystemTimeScheduler timers;
 
-    private final LeaderMemoryBudget workingMemory = LeaderMemoryBudget.ofProcess();
+    private final LeaderMemoryBudget leaderMemoryBudget = LeaderMemoryBudget.ofProcess();
     private final DeferredServiceRegistry peerServices = new DeferredServiceRegistry();
-    private final ThreadedLoopFactory loops;
+    private final ThreadedLoopFactory loopFactory;
 
     /**
      * Opens the data directory and the metrics port.
@@ -87,16 +87,16 @@ final class ReplicaWiring {
         metrics = new BrokerMetrics(serverMetrics.registry(), context.nanoClock);
         opsServer = lifecycle.add(
                 "ops", MetricsAndHealthServer.start(config.listen().ops(), serverMetrics, readiness));
-        stops = new ReplicaStopReasonExchange(context.clock);
-        clientLimits = ClientLimits.ofProcess(HEAP_BYTES_PER_CONNECTION, config.connectionsPerAddress());
+        stopReasonExchange = new ReplicaStopReasonExchange(context.clock);
+        clientLimits = ClientLimits.fromProcessResources(HEAP_BYTES_PER_CONNECTION, config.connectionsPerAddress());
         clientLimits.registerGauges(metrics::registerGauge);
-        clientLimits.onRejectedSend(metrics::countRejection);
+        clientLimits.setRejectedSendCounter(metrics::countRejection);
         context.clientTls.registerGauges(metrics::registerGauge, context.clock);
         context.credentials.registerGauges(metrics::registerGauge);
-        metrics.registerMemory(workingMemory);
+        metrics.registerMemory(leaderMemoryBudget);
         ReplicaRestore.registerLagMetric(serverMetrics, () -> 0);
         readiness.close("starting: opening the data directory and recovering the log");
-        directory = new BrokerDataDirectory(context, metrics.metered(disk), stops, lifecycle);
+        directory = new BrokerDataDirectory(context, metrics.meteredDisk(disk), stopReasonExchange, lifecycle);
         state = ReplicatedState.of(directory.state);
         lifecycle.onStop("state flush", () -> flushUnlessClosed(state));
         // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
@@ -132,7 +132,7 @@ final class ReplicaWiring {
         namespaces.watchSettings(state.settings());
         quotas = new UserQuotaRegistry(metrics.quotaMeter(), context.nanoClock);
         quotas.watchSettings(state.settings());
-        loops = lifecycle.add(
+        loopFactory = lifecycle.add(
                 "loops", new ThreadedLoopFactory(context.self.toString(), context.nanoClock, context::onFatalError));
         timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + context.self, context.nanoClock));
     }
@@ -141,7 +141,7 @@ final class ReplicaWiring {
         return new CreationQuotas(authorizer, quotas, state.topics(), state.consumerGroups(), context.nanoClock);
     }
 
-    /** Must be called before {@link #run}, because the leader's components must see every applied entry. */
+    /** Must be called before {@link #startReplica}, because the leader's components must see every applied entry. */
     LeaderWiring createLeaderWiring(ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         BackupWiring backup = lifecycle.add(
@@ -162,13 +162,13 @@ final class ReplicaWiring {
                         state,
                         creationQuotas(),
                         config.topics(),
-                        config.groupExpiry(),
+                        config.consumerGroupExpiry(),
                         RetentionConfig.of(
                                 directory.logLimit, context.raftConfig.storage().segmentBytes()),
-                        loops,
+                        loopFactory,
                         timers,
                         clientLimits.responseBudget(),
-                        workingMemory,
+                        leaderMemoryBudget,
                         otherGroupRoutes,
                         openFeatureLevelHold(config),
                         backup.environment,
@@ -206,7 +206,7 @@ final class ReplicaWiring {
      * @param relays the services that accept client requests forwarded by other replicas
      * @return the node, which the lifecycle closes
      */
-    RaftServer run(List<ServerServiceDefinition> relays, ComponentLifecycle lifecycle) {
+    RaftServer startReplica(List<ServerServiceDefinition> relays, ComponentLifecycle lifecycle) {
         relays.forEach(peerServices::add);
         context.clock.recordLastKnownTime(state.machine().entryTimeMillis());
         RaftServer raft = startRaft();
@@ -243,7 +243,7 @@ final class ReplicaWiring {
         } catch (UncheckedIOException e) {
             throw ServerStartException.cannotListen("peer", config.listen().peer(), e);
         } catch (CorruptStoreException e) {
-            throw BrokerDataDirectory.rejectionError(config, e);
+            throw BrokerDataDirectory.unusableDirectoryError(config, e);
         } catch (DiskFullException e) {
             throw BrokerDataDirectory.diskFullError(config, e);
         } catch (IOException e) {

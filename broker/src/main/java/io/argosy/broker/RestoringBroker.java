@@ -79,7 +79,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
                 return true;
             }
         } catch (CorruptStoreException e) {
-            throw BrokerDataDirectory.rejectionError(config, e);
+            throw BrokerDataDirectory.unusableDirectoryError(config, e);
         } catch (IOException e) {
             throw ServerStartException.badFile("the data directory", e);
         }

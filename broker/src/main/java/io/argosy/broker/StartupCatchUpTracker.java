@@ -52,12 +52,12 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     private final LongSupplier nanoClock;
     private final List<Runnable> listeners = new ArrayList<>(1);
 
-    private Optional<CompletableFuture<Long>> commitQuery = Optional.empty();
+    private Optional<CompletableFuture<Long>> pendingCommitIndexRequest = Optional.empty();
     private OptionalLong firstQueryNanos = OptionalLong.empty();
     private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
     private OptionalLong targetIndex = OptionalLong.empty();
     private long targetSetAtNanos;
-    private int rounds;
+    private int catchUpRoundCount;
     private boolean caughtUp;
 
     /**
@@ -76,7 +76,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
 
     @Override
     public boolean isCaughtUp() {
-        return remainingWork().isEmpty();
+        return describeRemainingCatchUp().isEmpty();
     }
 
     @Override
@@ -113,7 +113,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     /** Describes the remaining catch-up work, or returns empty once the replica has caught up. */
-    Optional<String> remainingWork() {
+    Optional<String> describeRemainingCatchUp() {
         List<Runnable> actions;
         synchronized (this) {
             if (caughtUp) {
@@ -143,42 +143,42 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
             return false;
         }
         long nowNanos = nanoClock.getAsLong();
-        if (targetIndex.isEmpty() || (reachedTarget(now) && !isLastRound(nowNanos))) {
+        if (targetIndex.isEmpty() || (hasReachedTargetIndex(now) && !isLastRound(nowNanos))) {
             if (now.isLeader()) {
-                setTarget(now.commitIndex(), nowNanos);
+                setTargetIndex(now.commitIndex(), nowNanos);
             } else {
                 requestCommitIndex(now, nowNanos);
             }
         }
-        return reachedTarget(now) && isLastRound(nowNanos);
+        return hasReachedTargetIndex(now) && isLastRound(nowNanos);
     }
 
     private boolean isLastRound(long nowNanos) {
-        return nowNanos - targetSetAtNanos <= FINAL_ROUND_NANOS_MAX || rounds >= ROUNDS_MAX;
+        return nowNanos - targetSetAtNanos <= FINAL_ROUND_NANOS_MAX || catchUpRoundCount >= ROUNDS_MAX;
     }
 
-    private boolean reachedTarget(RaftStatus now) {
+    private boolean hasReachedTargetIndex(RaftStatus now) {
         return targetIndex.isPresent() && now.appliedIndex() >= targetIndex.getAsLong();
     }
 
-    private void setTarget(long index, long nowNanos) {
+    private void setTargetIndex(long index, long nowNanos) {
         targetIndex = OptionalLong.of(index);
         targetSetAtNanos = nowNanos;
         firstQueryNanos = OptionalLong.empty();
-        rounds++;
+        catchUpRoundCount++;
     }
 
     private void requestCommitIndex(RaftStatus now, long nowNanos) {
         if (firstQueryNanos.isEmpty()) {
             firstQueryNanos = OptionalLong.of(nowNanos);
         }
-        CompletableFuture<Long> asked = commitQuery.orElseGet(
+        CompletableFuture<Long> asked = pendingCommitIndexRequest.orElseGet(
                 () -> commitIndexFetcher.apply(now.leader().orElseThrow()));
-        commitQuery = Optional.of(asked).filter(open -> !open.isDone());
+        pendingCommitIndexRequest = Optional.of(asked).filter(open -> !open.isDone());
         if (asked.isDone() && !asked.isCompletedExceptionally()) {
-            setTarget(Math.max(now.commitIndex(), asked.join()), nowNanos);
+            setTargetIndex(Math.max(now.commitIndex(), asked.join()), nowNanos);
         } else if (nowNanos - firstQueryNanos.getAsLong() >= TIMEOUT_NANOS) {
-            setTarget(now.commitIndex(), nowNanos);
+            setTargetIndex(now.commitIndex(), nowNanos);
         }
     }
 }

@@ -75,7 +75,7 @@ class AccessDuringUpgradeTest {
     }
 
     @Test
-    void replyAddressesHaveTheFormatOfOlderReplicas() throws Exception {
+    void replyAddressFormatStaysCompatibleWithOlderReplicas() throws Exception {
         String address = "argosy-user=bank;host@7";
         try (RemotingSocket requester = connect();
                 RemotingSocket replier = connect()) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AddedProtocolTest {
 
     @Test
-    void addedProtocolPublishesAndFetchesThroughTheApi(@TempDir Path directory) throws Exception {
+    void customProtocolPublishesAndFetchesThroughTheBrokerApi(@TempDir Path directory) throws Exception {
         try (var cluster =
                 LocalCluster.startWithProtocols(directory, (services, lifecycle) -> new TextProtocol(services))) {
             String address = cluster.broker(1).clientAddress().toString();
@@ -40,12 +40,12 @@ class AddedProtocolTest {
     }
 
     private static long publish(ManagedChannel channel, String text) {
-        return blockingUnaryCall(channel, TextProtocol.PUBLISH, CallOptions.DEFAULT, StringValue.of(text))
+        return blockingUnaryCall(channel, TextProtocol.PUBLISH_METHOD, CallOptions.DEFAULT, StringValue.of(text))
                 .getValue();
     }
 
     private static String fetch(ManagedChannel channel, long offset) {
-        return blockingUnaryCall(channel, TextProtocol.FETCH, CallOptions.DEFAULT, Int64Value.of(offset))
+        return blockingUnaryCall(channel, TextProtocol.FETCH_METHOD, CallOptions.DEFAULT, Int64Value.of(offset))
                 .getValue();
     }
 }

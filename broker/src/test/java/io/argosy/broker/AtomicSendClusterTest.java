@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Messages sent together, on a real group whose leader stops in the middle. */
 final class AtomicSendClusterTest {
 
-    private static final int ORDERS = 120;
-    private static final int WORKERS = 3;
+    private static final int ORDER_COUNT = 120;
+    private static final int WORKER_COUNT = 3;
     private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     @TempDir
@@ -38,20 +38,20 @@ final class AtomicSendClusterTest {
 
     @Test
     void eachOrderIsProcessedExactlyOnceAcrossALeaderStop() throws Exception {
-        ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
+        ExecutorService workers = Executors.newFixedThreadPool(WORKER_COUNT);
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
-            for (int i = 0; i < ORDERS; i++) {
+            for (int i = 0; i < ORDER_COUNT; i++) {
                 producer.sendOneWay(message("orders", Integer.toString(i)));
             }
             producer.flush();
 
             List<Future<?>> working = new ArrayList<>();
-            for (int i = 0; i < WORKERS; i++) {
+            for (int i = 0; i < WORKER_COUNT; i++) {
                 working.add(workers.submit(() -> processOrders(client, producer)));
             }
-            Awaitility.await().until(() -> processedOrders.size() > ORDERS / 4);
+            Awaitility.await().until(() -> processedOrders.size() > ORDER_COUNT / 4);
             cluster.stopBroker(
                     client.describeCluster().groups().get(0).leaderId().orElseThrow());
             for (Future<?> future : working) {
@@ -59,7 +59,7 @@ final class AtomicSendClusterTest {
             }
 
             List<String> expected =
-                    IntStream.range(0, ORDERS).mapToObj(Integer::toString).toList();
+                    IntStream.range(0, ORDER_COUNT).mapToObj(Integer::toString).toList();
             Future<List<String>> bills = workers.submit(() -> read(client, "bills"));
             assertThat(read(client, "parcels")).containsExactlyInAnyOrderElementsOf(expected);
             assertThat(bills.get()).containsExactlyInAnyOrderElementsOf(expected);
@@ -77,7 +77,7 @@ final class AtomicSendClusterTest {
                 .subscribe("orders")
                 .awaitDuration(Duration.ofSeconds(1))
                 .build()) {
-            while (processedOrders.size() < ORDERS) {
+            while (processedOrders.size() < ORDER_COUNT) {
                 for (ReceivedMessage order : consumer.receive(8, INVISIBLE_DURATION)) {
                     String number = new String(order.body(), UTF_8);
                     try {
@@ -105,7 +105,7 @@ final class AtomicSendClusterTest {
             Awaitility.await().pollInterval(Duration.ofMillis(1)).until(() -> {
                 List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
                 some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
-                return some.isEmpty() && bodies.size() >= ORDERS;
+                return some.isEmpty() && bodies.size() >= ORDER_COUNT;
             });
         }
         return bodies;

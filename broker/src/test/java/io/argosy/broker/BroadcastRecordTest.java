@@ -49,19 +49,19 @@ class BroadcastRecordTest {
     }
 
     @Test
-    void consumerGroupRecordsCountAgainstTheLimitOfTheConsumingUser() {
+    void consumerGroupMetadataIsChargedToTheConsumingUser() {
         join("alice", "g", "connection");
-        runChecks();
+        runPeriodicLeaderChecks();
 
         assertThat(leader.raft().entries().stream()
                         .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.RECORD_CONSUMERS)
                         .flatMap(entry -> UpdateConsumerMetadata.decode(entry.payload()).changes().stream())
-                        .map(UpdateConsumerMetadata.Change::owner))
+                        .map(UpdateConsumerMetadata.Change::owningUser))
                 .containsOnly("alice");
     }
 
     @Test
-    void rejectedConsumerLeavesNoRecord() {
+    void rejectedConsumerDoesNotMarkItsGroupAsBroadcast() {
         // A connection takes one of 50,000 slots for every 512 characters of its name.
         join("alice", "admitted", "c".repeat(50_000 * 512));
 
@@ -75,11 +75,11 @@ class BroadcastRecordTest {
     @Test
     void expiryOfAConsumerGroupDeletesItsRecord() {
         join("alice", "g", "connection");
-        runChecks();
+        runPeriodicLeaderChecks();
         assertThat(isBroadcastGroup("g")).isTrue();
 
         nowNanos.addAndGet(Duration.ofDays(8).toNanos());
-        runChecks();
+        runPeriodicLeaderChecks();
 
         assertThat(isBroadcastGroup("g")).isFalse();
     }
@@ -104,11 +104,14 @@ class BroadcastRecordTest {
         handled.join();
     }
 
-    private void runChecks() {
-        leader.leader().runChecks(replica -> new CompletableFuture<>());
+    private void runPeriodicLeaderChecks() {
+        leader.leader().runPeriodicTasks(replica -> new CompletableFuture<>());
     }
 
     private boolean isBroadcastGroup(String group) {
-        return leader.leader().noEffectExplainer().startPositionProblem(group).isPresent();
+        return leader.leader()
+                .noEffectExplainer()
+                .explainIneffectiveStartPosition(group)
+                .isPresent();
     }
 }

@@ -69,7 +69,7 @@ class BrokerArchitectureTest {
 
     /** Argosy's own generated package also defines value types, such as the cluster settings, which are allowed. */
     @Test
-    void apiAndLeaderLayerUseNoRocketMqTypeNoRpcMessageAndNoGrpc() {
+    void apiAndLeaderLayersDoNotDependOnRocketMqOrGrpcTypes() {
         noClasses()
                 .that()
                 .resideInAnyPackage(union(List.of(API_PACKAGES, LEADER_PACKAGES)))

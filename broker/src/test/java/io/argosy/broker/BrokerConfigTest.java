@@ -85,7 +85,7 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void oldConfigurationAllowsAllClientsAndWarnsIfItListensOnTheNetwork() {
+    void defaultAccessIsOpenToAllClientsWithAWarningOnNonLoopbackListeners() {
         assertThat(config(MINIMAL_YAML).openTo()).isEqualTo(OpenTo.EVERYBODY);
         assertThat(openAccessWarning()).isEmpty();
         assertThat(openAccessWarning("client.host=0.0.0.0")).get().asString().contains("client.openTo: this-machine");
@@ -209,7 +209,7 @@ final class BrokerConfigTest {
     @Test
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(CONFIG_REFERENCE_PAGE);
-        String expected = ConfigDocsGenerator.withSection(
+        String expected = ConfigDocsGenerator.replaceMarkedSection(
                 document, "broker", ConfigDocsGenerator.renderMarkdown(BrokerConfigKeys.ALL));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(CONFIG_REFERENCE_PAGE, expected);

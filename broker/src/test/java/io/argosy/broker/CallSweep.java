@@ -46,10 +46,11 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
     /**
      * The names and IDs that requests refer to.
      *
-     * @param handle a recall handle or transaction ID
-     * @param offsetId the ID that a remoting client has for a stored message
+     * @param receiptHandle a recall handle or transaction ID
+     * @param offsetMessageId the ID that a remoting client has for a stored message
      */
-    record Target(String topic, String group, int topicId, String handle, String messageId, String offsetId) {}
+    record Target(
+            String topic, String group, int topicId, String receiptHandle, String messageId, String offsetMessageId) {}
 
     /** @param call {@code SERVICE/METHOD} or {@code remoting/CODE} */
     record Exchange(String call, String request, String response) {}
@@ -165,7 +166,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
             case "STRING topic" -> target.topic;
             case "STRING group" -> target.group;
             case "STRING message_id" -> target.messageId;
-            case "STRING recall_handle", "STRING transaction_id" -> target.handle;
+            case "STRING recall_handle", "STRING transaction_id" -> target.receiptHandle;
             case "STRING key", "STRING member", "STRING receipt_handle", "STRING receipt_handles" -> "key";
             case "INT id" -> field.getFullName().startsWith("argosy") ? target.topicId : 0;
             case "INT batch_size", "INT queue_count" -> 1;
@@ -231,16 +232,16 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
         fields.put("statsName", "TOPIC_PUT_NUMS");
         fields.put("commitOrRollback", "8");
         fields.put("tranStateTableOffset", Integer.toString(target.topicId));
-        fields.put("msgId", target.offsetId);
+        fields.put("msgId", target.offsetMessageId);
         if (code != RequestCode.RESET_OFFSETS) {
-            fields.put("offset", Long.toString(Long.parseLong(target.offsetId.substring(16), 16)));
+            fields.put("offset", Long.toString(Long.parseLong(target.offsetMessageId.substring(16), 16)));
         }
         String body = """
                 {"clientID":"sweep","clientId":"sweep","topic":"%1$s","groupName":"%2$s","consumerGroup":"%2$s",
                 "consumeEnable":true,"strategyName":"AVG","messageModel":"CLUSTERING",
                 "mqSet":[{"brokerName":"g1","topic":"%1$s","queueId":0}],"subscriptionData":{"topic":"%1$s","subString":"*"},
                 "consumerDataSet":[{"groupName":"%2$s","subscriptionDataSet":[{"topic":"%1$s","subString":"*"}]}]}""".formatted(target.topic, target.group);
-        RemotingSocket.Received response = code == RequestCode.SEND_BATCH
+        RemotingSocket.ReceivedFrame response = code == RequestCode.SEND_BATCH
                 ? socket.call(code.number(), fields, RemotingSocket.batchOf(1))
                 : socket.call(code.number(), fields, body);
         return new Exchange(

@@ -57,7 +57,7 @@ final class ClientRequests {
                             .setExpression(FilterExpression.newBuilder().setExpression("*"))))
             .build();
     static final String PENDING_MESSAGE_HANDLE = new RecallHandle("g1", 1, 1, 1, "m").encode();
-    static final EndTransactionRequest END = EndTransactionRequest.newBuilder()
+    static final EndTransactionRequest END_TRANSACTION_REQUEST = EndTransactionRequest.newBuilder()
             .setTransactionId(PENDING_MESSAGE_HANDLE)
             .setResolution(TransactionResolution.COMMIT)
             .build();
@@ -68,8 +68,11 @@ final class ClientRequests {
                     RecallMessageRequest.newBuilder()
                             .setRecallHandle(PENDING_MESSAGE_HANDLE)
                             .build(),
-            "EndTransaction", END,
-            "EndTransactions", EndTransactionsRequest.newBuilder().addEnds(END).build(),
+            "EndTransaction", END_TRANSACTION_REQUEST,
+            "EndTransactions",
+                    EndTransactionsRequest.newBuilder()
+                            .addEnds(END_TRANSACTION_REQUEST)
+                            .build(),
             "QueryOffset",
                     QueryOffsetRequest.newBuilder().setMessageQueue(QUEUE).build());
 

@@ -105,7 +105,7 @@ final class FetchingClusterTest {
             consumer.assignTopic("old");
             int count = 0;
             while (count < MESSAGES) {
-                for (ReceivedMessage message : pollSome(consumer)) {
+                for (ReceivedMessage message : pollAtLeastOneMessage(consumer)) {
                     assertThat(message.queueOffset()).isEqualTo(next.getOrDefault(message.queue(), 0L));
                     next.put(message.queue(), message.queueOffset() + 1);
                     String[] body = new String(message.body(), UTF_8).split(" ", 2);
@@ -122,7 +122,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void batchesOfManyQueuesThatCameInOneRequestAreStoredInTheirQueues() {
+    void multiQueueRequestStoresEachBatchInTheRightQueue() {
         int count = 400;
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(1, 1 << 20).build()) {
@@ -138,7 +138,7 @@ final class FetchingClusterTest {
         try (PullConsumer consumer = client.pullConsumer("reader").build()) {
             consumer.assignTopic("spread");
             for (int read = 0; read < count; ) {
-                for (ReceivedMessage message : pollSome(consumer)) {
+                for (ReceivedMessage message : pollAtLeastOneMessage(consumer)) {
                     found.computeIfAbsent(message.queue().queueId(), queue -> new ArrayList<>())
                             .add(Integer.parseInt(new String(message.body(), UTF_8)));
                     read++;
@@ -156,7 +156,7 @@ final class FetchingClusterTest {
     void batchesThatShareLogEntriesAreReadInOrderFromDiskAndMemory() throws Exception {
         int queues = 100;
         int count = 6 * queues;
-        await().until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
+        await().until(() -> cluster.broker(cluster.awaitLeader()).isAtLatestFeatureLevel());
         CreateTopicRequest wide = createTopicRequest("wide", queues);
         await().until(() ->
                 leaderAdmin().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
@@ -181,7 +181,7 @@ final class FetchingClusterTest {
             // Offset 1 is inside a batch.
             client.queues("wide").forEach(queue -> consumer.assign(queue, 1));
             for (int read = 0; read < count - queues; ) {
-                for (ReceivedMessage message : pollSome(consumer)) {
+                for (ReceivedMessage message : pollAtLeastOneMessage(consumer)) {
                     int queueId = message.queue().queueId();
                     assertThat(message.queueOffset()).isEqualTo(next.merge(queueId, 1L, Long::sum));
                     assertThat(new String(message.body(), UTF_8))
@@ -199,7 +199,7 @@ final class FetchingClusterTest {
     }
 
     /** Fails if no message arrives, so that a lost message ends the test. */
-    private static List<ReceivedMessage> pollSome(PullConsumer consumer) {
+    private static List<ReceivedMessage> pollAtLeastOneMessage(PullConsumer consumer) {
         List<ReceivedMessage> messages = consumer.poll(TIMEOUT);
         assertThat(messages).as("messages within %s", TIMEOUT).isNotEmpty();
         return messages;
@@ -237,7 +237,7 @@ final class FetchingClusterTest {
                 consumer.assign(new QueueRef("steps", receipts.get(0).queue().group(), queueId), 0);
             }
             while (numbers.size() < receipts.size()) {
-                for (ReceivedMessage message : pollSome(consumer)) {
+                for (ReceivedMessage message : pollAtLeastOneMessage(consumer)) {
                     int number = Integer.parseInt(new String(message.body(), UTF_8));
                     assertThat(message.messageGroup()).contains("order-" + number % MESSAGE_GROUP_COUNT);
                     assertThat(message.messageId())
@@ -323,7 +323,7 @@ final class FetchingClusterTest {
             assertThat(stream.fetch(request("new", 0, 1, 50, 1)).getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND_VALUE);
             stream.send(request("new", 0, 1, 30_000, 1));
             producer.send(Message.builder("new", new byte[1]).queueIndex(0).build());
-            FetchResponse woken = stream.take();
+            FetchResponse woken = stream.takeResponse();
             assertThat(woken.getCode()).isEqualTo(Code.OK_VALUE);
             assertThat(woken.getNextOffset()).isEqualTo(2);
             assertThat(woken.getMaxOffset()).isEqualTo(2);
@@ -355,7 +355,7 @@ final class FetchingClusterTest {
             }
             Map<Long, FetchResponse> responses = new HashMap<>();
             for (int i = 0; i < 500; i++) {
-                FetchResponse response = stream.take();
+                FetchResponse response = stream.takeResponse();
                 responses.put(response.getCorrelation(), response);
             }
             assertThat(responses).hasSize(500);
@@ -428,7 +428,7 @@ final class FetchingClusterTest {
         private final ManagedChannel channel;
         private final StreamObserver<FetchRequest> requests;
         private final BlockingQueue<FetchResponse> responses = new LinkedBlockingQueue<>();
-        private long correlation;
+        private long correlationId;
 
         Stream(int broker) {
             var address = cluster.broker(broker).clientAddress();
@@ -451,16 +451,16 @@ final class FetchingClusterTest {
 
         FetchResponse fetch(FetchRequest.Builder request) throws InterruptedException {
             send(request);
-            FetchResponse response = take();
-            assertThat(response.getCorrelation()).isEqualTo(correlation);
+            FetchResponse response = takeResponse();
+            assertThat(response.getCorrelation()).isEqualTo(correlationId);
             return response;
         }
 
         void send(FetchRequest.Builder request) {
-            requests.onNext(request.setCorrelation(++correlation).build());
+            requests.onNext(request.setCorrelation(++correlationId).build());
         }
 
-        FetchResponse take() throws InterruptedException {
+        FetchResponse takeResponse() throws InterruptedException {
             FetchResponse response = responses.poll(60, TimeUnit.SECONDS);
             assertThat(response).isNotNull();
             return response;

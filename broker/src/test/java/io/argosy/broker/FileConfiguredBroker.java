@@ -47,7 +47,7 @@ final class FileConfiguredBroker implements AutoCloseable {
         this.directory = directory;
         Path secretFile = Files.writeString(directory.resolve("secret"), "0123456789abcdef0123456789abcdef\n");
         secret = ClusterSecret.load(secretFile);
-        namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
+        namesrv = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile));
         writeConfig(keys);
         ResolvedConfig config = readConfig();
         broker = Broker.start(
@@ -60,7 +60,8 @@ final class FileConfiguredBroker implements AutoCloseable {
                 });
         broker.node().bootstrap().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         await().atMost(TIMEOUT)
-                .until(() -> broker.hasAllFeatures() && broker.node().status().isLeader());
+                .until(() -> broker.isAtLatestFeatureLevel()
+                        && broker.node().status().isLeader());
         PeerProver prover = new PeerProver(secret, "admin", new SecureRandom(), TIMEOUT);
         adminChannel = prover.connect(addresses.admin().resolve(), 1 << 20);
         channels.add(adminChannel);

@@ -27,7 +27,7 @@ final class FullDiskStartTest {
         Path secret = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
         TreeMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
         addresses.put(1, new ReplicaAddresses(freeAddress(), freeAddress(), freeAddress()));
-        BrokerConfig config = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                 1, addresses, new HostPort("127.0.0.1", 0), directory.resolve("broker-1"), secret, List.of());
         ForwardingDisk full = new ForwardingDisk(new FileSystemDisk()) {
             @Override

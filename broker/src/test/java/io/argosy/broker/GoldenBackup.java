@@ -32,7 +32,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 final class GoldenBackup {
 
     /** The number of the order that follows the checkpoint, so that a restore must also replay the log. */
-    static final int ORDER_AFTER_CHECKPOINT = 500;
+    static final int ORDER_NUMBER_AFTER_CHECKPOINT = 500;
 
     private static final RaftConfig.StorageConfig STORAGE = GoldenWriter.storage(FlushMode.FSYNC);
 
@@ -51,7 +51,7 @@ final class GoldenBackup {
     }
 
     /** Starts a copy of the golden replicas, and backs it up. */
-    void write(Path copy) throws Exception {
+    void writeBackup(Path copy) throws Exception {
         Files.createDirectories(directory.resolve("backup"));
         Files.writeString(config.keyFile().orElseThrow(), ArchiveKeys.generate(new SecureRandom()));
         try (LocalCluster cluster = LocalCluster.reopen(
@@ -77,10 +77,10 @@ final class GoldenBackup {
             RocketMqGrpcOrders orders =
                     new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET);
             try (Producer producer = orders.producer()) {
-                producer.send(orders.message(ORDER_AFTER_CHECKPOINT));
+                producer.send(orders.message(ORDER_NUMBER_AFTER_CHECKPOINT));
                 long end = leader.node().readIndex().get();
                 // If the log ended with a progress report, its upload would wait for the next heartbeat.
-                producer.send(orders.message(ORDER_AFTER_CHECKPOINT + 1));
+                producer.send(orders.message(ORDER_NUMBER_AFTER_CHECKPOINT + 1));
                 await().until(() -> leader.backupState().progress().archivedIndex() >= end);
             }
         }
@@ -93,7 +93,7 @@ final class GoldenBackup {
      */
     Path restore(Instant now) throws Exception {
         Path restored = Files.createDirectories(directory.resolve("restored"));
-        BrokerConfig broker = BrokerConfig.local(
+        BrokerConfig broker = BrokerConfig.forEmbeddedBroker(
                         1,
                         new TreeMap<>(Map.of(1, LocalCluster.freeAddresses())),
                         new HostPort("127.0.0.1", 0),

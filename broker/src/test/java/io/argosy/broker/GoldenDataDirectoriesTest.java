@@ -81,7 +81,7 @@ final class GoldenDataDirectoriesTest {
     @ParameterizedTest
     @EnumSource(GoldenVersion.class)
     void dataOfAnEarlierReleaseIsFullyReadable(GoldenVersion written) throws Exception {
-        unpack(written);
+        unzipGoldenVersion(written);
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
                 assertThat(replica.log()).isEqualTo(readExpectedLines("log-" + id));
@@ -107,9 +107,9 @@ final class GoldenDataDirectoriesTest {
     @EnumSource(
             value = GoldenVersion.class,
             names = {"LEVEL_5", "LEVEL_7"})
-    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestFeatureLevel(GoldenVersion written)
+    void pendingMessagesOfAnEarlierReleaseAreDeliveredOnceAfterAFeatureLevelUpgrade(GoldenVersion written)
             throws Exception {
-        unpack(written);
+        unzipGoldenVersion(written);
         try (StoppedReplica replica = open(2, written.flush)) {
             replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
@@ -142,7 +142,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel10DataKeepsInFlightLeasesAndSoftDeletedTopics() throws Exception {
-        unpack(GoldenVersion.LEVEL_10);
+        unzipGoldenVersion(GoldenVersion.LEVEL_10);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
@@ -168,7 +168,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel13DataKeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
-        unpack(GoldenVersion.LEVEL_13);
+        unzipGoldenVersion(GoldenVersion.LEVEL_13);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
@@ -189,7 +189,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel14DataKeepsMultiQueueEntriesBufferedIndexRowsAndConsumerMetadata() throws Exception {
-        unpack(GoldenVersion.LEVEL_14);
+        unzipGoldenVersion(GoldenVersion.LEVEL_14);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             assertThat(replica.dumpStoreRows())
                     .as("index journal")
@@ -204,16 +204,16 @@ final class GoldenDataDirectoriesTest {
                     .contains(Command.Kind.PUBLISH_MULTI, Command.Kind.RECORD_CONSUMERS);
             assertThat(view)
                     .filteredOn(line -> line.startsWith("message sensors"))
-                    .hasSize(GoldenLevel14Features.QUEUES * GoldenLevel14Features.ROUNDS + 1);
-            assertThat(state.consumers().get(GoldenLevel14Features.CONSUMER_RECORD.digest()))
-                    .isEqualTo(GoldenLevel14Features.CONSUMER_RECORD.value());
+                    .hasSize(GoldenLevel14Features.QUEUES * GoldenLevel14Features.SEND_ROUNDS + 1);
+            assertThat(state.consumers().get(GoldenLevel14Features.CONSUMER_METADATA_CHANGE.keyDigest()))
+                    .isEqualTo(GoldenLevel14Features.CONSUMER_METADATA_CHANGE.value());
         }
     }
 
     @Test
     void encryptedBackupOfAnEarlierReleaseIsFullyRestored() throws Exception {
         GoldenVersion written = GoldenVersion.LEVEL_16_WITH_BACKUP;
-        unpack(written);
+        unzipGoldenVersion(written);
 
         Path restored = new GoldenBackup(directory).restore(written.reopenedAt);
 
@@ -224,7 +224,8 @@ final class GoldenDataDirectoriesTest {
                     .containsAll(readExpectedLines("view-2").stream()
                             .filter(line -> line.matches("(topic|message|change|user) .*"))
                             .toList())
-                    .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.orderBody(GoldenBackup.ORDER_AFTER_CHECKPOINT)));
+                    .anyMatch(line ->
+                            line.endsWith(RocketMqGrpcOrders.orderBody(GoldenBackup.ORDER_NUMBER_AFTER_CHECKPOINT)));
         }
         try (LocalCluster cluster = reopen(written, restored, 1);
                 ArgosyClient client = client(cluster)) {
@@ -239,7 +240,7 @@ final class GoldenDataDirectoriesTest {
             value = GoldenVersion.class,
             names = {"LEVEL_16", "LEVEL_16_WITH_BACKUP"})
     void featureLevel16DataKeepsMessagesSavedFromRetentionAndTopicReserveBytes(GoldenVersion written) throws Exception {
-        unpack(written);
+        unzipGoldenVersion(written);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             assertThat(replica.dumpStoreRows())
                     .filteredOn(row -> row.startsWith("saved "))
@@ -259,7 +260,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel17DataKeepsDeletedAndPendingCountsQueueQuotasAndBackupGracePeriod() throws Exception {
-        unpack(GoldenVersion.LEVEL_17);
+        unzipGoldenVersion(GoldenVersion.LEVEL_17);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             ReplicatedState state = replica.replicated();
             int reminders = state.topics().topic("reminders").orElseThrow().topicId();
@@ -275,7 +276,7 @@ final class GoldenDataDirectoriesTest {
                     .extracting(QueueView::deletedUnreadCount)
                     .containsExactly(2L);
             assertThat(state.pending().totalsByTopic()).containsKey(reminders).doesNotContainKey(salvaged);
-            assertThat(state.backup().current().graceUntilMillis()).isPositive();
+            assertThat(state.backup().current().expirySuspendedUntilMillis()).isPositive();
         }
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.dumpState();
@@ -288,7 +289,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel15DataKeepsTheBackupStateOfARestoredBrokerGroup() throws Exception {
-        unpack(GoldenVersion.LEVEL_15);
+        unzipGoldenVersion(GoldenVersion.LEVEL_15);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.dumpState();
             BackupState backup = replica.replicated().backup().current();
@@ -305,20 +306,20 @@ final class GoldenDataDirectoriesTest {
             assertThat(backup.restoreWindow()).isEqualTo(GoldenLevel15Features.RESTORE_WINDOW);
             assertThat(backup.timeline().orElseThrow().id()).isEqualTo(GoldenLevel15Features.TIMELINE);
             assertThat(backup.parent().orElseThrow().timeline()).isEqualTo(GoldenLevel15Features.PARENT_TIMELINE);
-            assertThat(backup.progress().corruption()).isEqualTo(GoldenLevel15Features.CORRUPTION_TEXT);
+            assertThat(backup.progress().detectedCorruption()).isEqualTo(GoldenLevel15Features.CORRUPTION_TEXT);
             assertThat(backup.gaps()).singleElement().matches(gap -> !gap.isOpen());
         }
     }
 
     @Test
     void leasedAndDelayedMessagesInFeatureLevel10DataAreDeliveredWhenDue() throws Exception {
-        unpack(GoldenVersion.LEVEL_10);
+        unzipGoldenVersion(GoldenVersion.LEVEL_10);
         try (LocalCluster cluster = reopen(GoldenVersion.LEVEL_10, directory, 3);
                 ArgosyClient client = client(cluster)) {
             await().until(() -> {
                 int leader = cluster.awaitLeader();
                 var unused = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
-                return cluster.broker(leader).hasAllFeatures();
+                return cluster.broker(leader).isAtLatestFeatureLevel();
             });
             for (int id = 1; id <= 3; id++) {
                 cluster.broker(id).advanceTime(Duration.ofDays(2));
@@ -355,16 +356,17 @@ final class GoldenDataDirectoriesTest {
     @ParameterizedTest
     @EnumSource(value = GoldenVersion.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
     void replayOfAnOldLogProducesIdenticalStateRows(GoldenVersion written) throws Exception {
-        unpack(written);
+        unzipGoldenVersion(written);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            assertThat(GoldenWriter.replayedRows(replica.entries())).isEqualTo(readExpectedLines("replayed"));
+            assertThat(GoldenWriter.stateRowsAfterReplaying(replica.entries()))
+                    .isEqualTo(readExpectedLines("replayed"));
         }
     }
 
     @ParameterizedTest
     @EnumSource(GoldenVersion.class)
     void brokerGroupKeepsServingOnDataOfAnEarlierRelease(GoldenVersion written) throws Exception {
-        unpack(written);
+        unzipGoldenVersion(written);
         try (LocalCluster cluster = reopen(written, directory, 3)) {
             RocketMqGrpcOrders orders = written.compareTo(GoldenVersion.LEVEL_7) >= 0
                     ? new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
@@ -427,7 +429,7 @@ final class GoldenDataDirectoriesTest {
         return GoldenWriter.readExpectedLines(directory, name);
     }
 
-    private void unpack(GoldenVersion written) throws IOException {
+    private void unzipGoldenVersion(GoldenVersion written) throws IOException {
         String name = "/golden/" + written.name + ".zip";
         try (InputStream packed = Objects.requireNonNull(GoldenDataDirectoriesTest.class.getResourceAsStream(name));
                 ZipInputStream zip = new ZipInputStream(packed)) {

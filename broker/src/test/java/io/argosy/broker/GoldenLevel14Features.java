@@ -15,8 +15,8 @@ import java.util.UUID;
 final class GoldenLevel14Features {
 
     static final int QUEUES = 40;
-    static final int ROUNDS = 3;
-    static final UpdateConsumerMetadata.Change CONSUMER_RECORD =
+    static final int SEND_ROUNDS = 3;
+    static final UpdateConsumerMetadata.Change CONSUMER_METADATA_CHANGE =
             new UpdateConsumerMetadata.Change("purser", new UUID(14, 27), 7);
 
     private final GoldenWriter writer;
@@ -33,15 +33,15 @@ final class GoldenLevel14Features {
         try (ArgosyClient client = cluster.client();
                 Producer producer =
                         client.producer().linger(Duration.ofMinutes(1)).build()) {
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < SEND_ROUNDS; round++) {
                 for (int queueId = 0; queueId < QUEUES; queueId++) {
                     producer.sendOneWay(sensorMessage(queueId, round));
                 }
                 producer.flush();
             }
-            producer.sendOneWay(sensorMessage(QUEUES - 1, ROUNDS));
+            producer.sendOneWay(sensorMessage(QUEUES - 1, SEND_ROUNDS));
         }
-        writer.commit(new UpdateConsumerMetadata(GoldenWriter.now(), List.of(CONSUMER_RECORD)));
+        writer.commit(new UpdateConsumerMetadata(GoldenWriter.now(), List.of(CONSUMER_METADATA_CHANGE)));
     }
 
     private static Message sensorMessage(int queueId, int round) {

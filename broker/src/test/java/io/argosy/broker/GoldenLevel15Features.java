@@ -25,7 +25,7 @@ final class GoldenLevel15Features {
     static final Duration RESTORE_WINDOW = Duration.ofDays(30);
     static final String CORRUPTION_TEXT = "an object is missing";
 
-    private static final long SKIPPED_INDEXES = 1L << 20;
+    private static final long INDEXES_SKIPPED_BY_RESTORE = 1L << 20;
 
     private final GoldenWriter writer;
     private final LocalCluster cluster;
@@ -36,19 +36,19 @@ final class GoldenLevel15Features {
     }
 
     /** Takes over a backup. Call it first, so that the writer's first trim leaves a gap. */
-    void restore() throws Exception {
+    void takeOverBackup() throws Exception {
         await().atMost(Duration.ofSeconds(60))
-                .until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
+                .until(() -> cluster.broker(cluster.awaitLeader()).isAtLatestFeatureLevel());
         UUID group = cluster.broker(1).node().status().groupUuid().orElseThrow();
-        writer.commit(new MarkRestored(GoldenWriter.now(), SKIPPED_INDEXES, Optional.of(PARENT_TIMELINE)));
+        writer.commit(new MarkRestored(GoldenWriter.now(), INDEXES_SKIPPED_BY_RESTORE, Optional.of(PARENT_TIMELINE)));
         writer.commit(new ConfigureBackup(GoldenWriter.now(), ConfigureBackup.Action.ALTER, RESTORE_WINDOW));
         writer.commit(new BeginBackupTimeline(GoldenWriter.now(), new BackupTimeline(TIMELINE, group, 0), 0));
     }
 
-    /** Returns the ticket of a delayed message in the state. After {@link #restore}, clients see another one. */
+    /** Returns the ticket of a delayed message in the state. After {@link #takeOverBackup}, clients see another one. */
     static long storedPendingMessageTicket(Optional<String> recallHandle) {
-        return recallHandle.flatMap(RecallHandle::decode).orElseThrow().ticket()
-                - PendingMessage.ticket(SKIPPED_INDEXES, 0);
+        return recallHandle.flatMap(RecallHandle::decode).orElseThrow().delayedMessageTicket()
+                - PendingMessage.ticket(INDEXES_SKIPPED_BY_RESTORE, 0);
     }
 
     /** Closes the gap, and leaves a failed verification. */

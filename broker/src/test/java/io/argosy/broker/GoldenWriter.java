@@ -71,7 +71,7 @@ import org.awaitility.Awaitility;
  */
 final class GoldenWriter {
 
-    private static final int ORDERS = 40;
+    private static final int ORDER_COUNT = 40;
 
     /** Nothing of it may be too old when it is opened years later. */
     static final Duration LONG_RETENTION = Duration.ofDays(100_000);
@@ -79,7 +79,7 @@ final class GoldenWriter {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int KILL_EXIT_CODE = 137;
     private static final String EXPECTED_OUTPUT_DIR = "expected";
-    private static final String ACKED_FILE = "acked.txt";
+    private static final String ACKED_MESSAGES_FILE = "acked.txt";
 
     /** Of the machine that wrote the folders, as it called the time since its start. */
     private static final UUID BOOT_ID = new UUID(0xa1905, 0x901de2);
@@ -140,7 +140,7 @@ final class GoldenWriter {
         GoldenWriter writer = new GoldenWriter(cluster, directory);
         GoldenLevel15Features level15 = new GoldenLevel15Features(writer, cluster);
         if (features) {
-            level15.restore();
+            level15.takeOverBackup();
         }
         writer.writeSampleData(features);
         GoldenFeatures newer = new GoldenFeatures(writer, cluster);
@@ -156,7 +156,7 @@ final class GoldenWriter {
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
-            writer.causeTruncation(disk);
+            writer.causeLogTruncation(disk);
             writer.consume();
             cluster.stopBroker(1);
             writer.sendCompactBatches("late", 5, Compression.ZSTD);
@@ -166,16 +166,16 @@ final class GoldenWriter {
             }
         } else {
             writer.consume();
-            writer.trimFiles(disk);
+            writer.trimLogWhileReplicaIsDown(disk);
             writer.consume(); // after what was trimmed
-            Files.write(directory.resolve(ACKED_FILE), writer.ackedMessages);
+            Files.write(directory.resolve(ACKED_MESSAGES_FILE), writer.ackedMessages);
             cluster.stopBroker(1);
             cluster.startBroker(3, new GoldenDisk(true));
             Thread.sleep(TIMEOUT.toMillis()); // dies when it has taken over the snapshot
             throw new IllegalStateException("replica 3 asked for no snapshot");
         }
         awaitConvergence(cluster, 2, 3);
-        Files.write(directory.resolve(ACKED_FILE), writer.ackedMessages);
+        Files.write(directory.resolve(ACKED_MESSAGES_FILE), writer.ackedMessages);
         Runtime.getRuntime().halt(KILL_EXIT_CODE);
     }
 
@@ -208,7 +208,7 @@ final class GoldenWriter {
     private void sendOrders(int from) throws Exception {
         RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
         try (org.apache.rocketmq.client.apis.producer.Producer producer = orders.producer()) {
-            orders.send(producer, from, from + ORDERS);
+            orders.send(producer, from, from + ORDER_COUNT);
         }
     }
 
@@ -252,7 +252,7 @@ final class GoldenWriter {
                 List<ReceivedMessage> received = new ArrayList<>();
                 await().until(() -> {
                     received.addAll(consumer.receive(16, Duration.ofMinutes(2)));
-                    return received.size() >= ORDERS / 2;
+                    return received.size() >= ORDER_COUNT / 2;
                 });
                 // Every third one stays, so that there are gaps.
                 for (int i = 0; i < received.size(); i++) {
@@ -272,7 +272,7 @@ final class GoldenWriter {
     }
 
     /** A partitioned leader appends entries, which it must truncate after the others have elected a new leader. */
-    private void causeTruncation(Disk disk) throws Exception {
+    private void causeLogTruncation(Disk disk) throws Exception {
         int alone = cluster.awaitLeader();
         List<Integer> others = Stream.of(1, 2, 3).filter(id -> id != alone).toList();
         cluster.stopBroker(others.get(0));
@@ -315,7 +315,7 @@ final class GoldenWriter {
     }
 
     /** While replica 3 is down, the others drop the first files of the log. */
-    private void trimFiles(Disk disk) throws Exception {
+    private void trimLogWhileReplicaIsDown(Disk disk) throws Exception {
         cluster.stopBroker(3);
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
@@ -326,7 +326,7 @@ final class GoldenWriter {
         }
         commit(new TrimLog(now(), cluster.broker(1).node().status().appliedIndex() - 1));
         sendCompactBatches("kept", 4, Compression.ZSTD);
-        sendOrders(ORDERS);
+        sendOrders(ORDER_COUNT);
         for (int id = 1; id <= 2; id++) {
             cluster.stopBroker(id); // flushes the state, and with that the log may go
             cluster.startBroker(id, disk);
@@ -382,11 +382,11 @@ final class GoldenWriter {
     /** Of a machine of its own; may end the process where a replica has taken over a snapshot and would delete it. */
     private static final class GoldenDisk extends ForwardingDisk {
 
-        private final boolean crashes;
+        private final boolean crashesAtSnapshotManifest;
 
-        GoldenDisk(boolean crashes) {
+        GoldenDisk(boolean crashesAtSnapshotManifest) {
             super(new FileSystemDisk());
-            this.crashes = crashes;
+            this.crashesAtSnapshotManifest = crashesAtSnapshotManifest;
         }
 
         @Override
@@ -396,7 +396,7 @@ final class GoldenWriter {
 
         @Override
         public void delete(Path file) throws IOException {
-            if (crashes && file.endsWith("snapshot.manifest") && Files.exists(file)) {
+            if (crashesAtSnapshotManifest && file.endsWith("snapshot.manifest") && Files.exists(file)) {
                 Runtime.getRuntime().halt(KILL_EXIT_CODE);
             }
             super.delete(file);
@@ -405,7 +405,7 @@ final class GoldenWriter {
 
     // ---- its files and what they say ----
 
-    private static Path copyOf(Path directory) throws IOException {
+    private static Path copyToTempDirectory(Path directory) throws IOException {
         Path copy = Files.createTempDirectory("golden-copy");
         for (Path file : filesOf(directory)) {
             Path to = copy.resolve(directory.relativize(file).toString());
@@ -416,22 +416,22 @@ final class GoldenWriter {
     }
 
     private static void writeZip(Path directory, FlushMode flush, boolean withBackup, Path target) throws Exception {
-        Path copy = copyOf(directory);
+        Path copy = copyToTempDirectory(directory);
         Map<String, List<String>> expected = new TreeMap<>();
-        expected.put("acked", Files.readAllLines(directory.resolve(ACKED_FILE)));
+        expected.put("acked", Files.readAllLines(directory.resolve(ACKED_MESSAGES_FILE)));
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(copy, id), storage(flush))) {
                 expected.put("log-" + id, replica.log());
                 expected.put("rows-" + id, replica.dumpStoreRows());
                 expected.put("view-" + id, replica.dumpState());
                 if (id == 2 && flush == FlushMode.FSYNC) {
-                    expected.put("replayed", replayedRows(replica.entries()));
+                    expected.put("replayed", stateRowsAfterReplaying(replica.entries()));
                 }
             }
         }
         if (withBackup) {
             GoldenBackup backup = new GoldenBackup(directory);
-            backup.write(copyOf(directory));
+            backup.writeBackup(copyToTempDirectory(directory));
             Path restored = backup.restore(Instant.ofEpochMilli(now()));
             try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(restored, 1), storage(flush))) {
                 expected.put("rows-restored", replica.dumpStoreRows());
@@ -452,7 +452,7 @@ final class GoldenWriter {
     }
 
     /** Rows that the entries lead to from nothing, each applied alone. */
-    static List<String> replayedRows(List<LogEntry> entries) {
+    static List<String> stateRowsAfterReplaying(List<LogEntry> entries) {
         InMemoryStateStore store = new InMemoryStateStore();
         ReplicatedState replicated = ReplicatedState.of(store);
         entries.forEach(entry -> replicated.machine().apply(List.of(entry)));

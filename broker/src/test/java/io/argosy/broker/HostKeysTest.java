@@ -42,7 +42,7 @@ final class HostKeysTest {
     }
 
     @Test
-    void hostEntryWithAPortSetsTheListenPortsThatAreNotConfigured() {
+    void unsetListenPortsAreDerivedFromThePortInTheHostList() {
         BrokerConfig config = config("hosts: ['127.0.0.1:2000', '127.0.0.1:2010']\nself: 2\nadmin.port: 7\n");
 
         assertThat(config.replicas()).containsEntry(2, addresses("127.0.0.1", 2010));
@@ -98,7 +98,7 @@ final class HostKeysTest {
     void localHostIsDetectedByNameThenByAddressIfSelfIsUnset(String hosts, String name, String local, int slot) {
         var machine = new OwnSlotFinder(() -> Optional.of(name), local::equals);
 
-        assertThat(HostKeys.hostList(load("hosts: " + hosts + "\n"), machine).map(HostList::ownSlot))
+        assertThat(HostKeys.hostList(load("hosts: " + hosts + "\n"), machine).map(HostList::ownHostSlot))
                 .contains(slot);
     }
 

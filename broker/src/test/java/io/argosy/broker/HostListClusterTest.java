@@ -126,7 +126,7 @@ final class HostListClusterTest {
     @LongRun
     void individuallyConfiguredReplicasSwitchToAHostListInARollingRestart() {
         for (int id = 1; id <= 3; id++) {
-            start(id, individualConfig(id));
+            start(id, configWithExplicitReplicas(id));
         }
         var unused = requireNonNull(runningBrokers.get(1))
                 .broker()
@@ -173,7 +173,7 @@ final class HostListClusterTest {
                 "bootstrap.at=" + bootstrapAt);
     }
 
-    private ResolvedConfig individualConfig(int id) {
+    private ResolvedConfig configWithExplicitReplicas(int id) {
         int port = ports.get(id - 1);
         List<String> replicas = new ArrayList<>();
         for (int each = 1; each <= 3; each++) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /** Runs server processes with {@code ARGOSY_LOG_FORMAT}, and parses everything that they print. */
 final class JsonLogsTest {
 
-    private static final String CLIENT_TEXT = "\"quoted\" \\ \n\u001b[2J \u2028 订单 \uD83D\uDE00";
+    private static final String TEXT_THAT_NEEDS_ESCAPING = "\"quoted\" \\ \n\u001b[2J \u2028 订单 \uD83D\uDE00";
     private static final Gson STRICT_GSON =
             new GsonBuilder().setStrictness(Strictness.STRICT).create();
 
@@ -44,7 +44,7 @@ final class JsonLogsTest {
         }
 
         private static AutoCloseable start() {
-            LoggerFactory.getLogger(NoisyServer.class).warn("client={}", CLIENT_TEXT);
+            LoggerFactory.getLogger(NoisyServer.class).warn("client={}", TEXT_THAT_NEEDS_ESCAPING);
             java.util.logging.Logger.getLogger("io.grpc.Example").warning("from gRPC");
             java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl")
                     .warning("Failed to resolve name");
@@ -57,7 +57,7 @@ final class JsonLogsTest {
 
     @Test
     void everyLineIsOneJsonEvent() throws Exception {
-        List<Event> events = parse(run(NoisyServer.class, "JSON", ExitCode.START_FAILED));
+        List<Event> events = parse(runAndCaptureOutput(NoisyServer.class, "JSON", ExitCode.START_FAILED));
 
         assertThat(events).allSatisfy(event -> {
             assertThat(Instant.parse(event.time())).isAfter(Instant.EPOCH);
@@ -66,7 +66,7 @@ final class JsonLogsTest {
         assertThat(events)
                 .extracting(Event::message)
                 .contains(
-                        "client=" + CLIENT_TEXT,
+                        "client=" + TEXT_THAT_NEEDS_ESCAPING,
                         "from gRPC",
                         "The broker cannot start: java.lang.IllegalStateException: outer")
                 .doesNotContain("Failed to resolve name");
@@ -78,7 +78,8 @@ final class JsonLogsTest {
 
     @Test
     void invalidConfigurationIsReportedAsJson() throws Exception {
-        List<Event> events = parse(run(BrokerMain.class, "json", ExitCode.BAD_CONFIGURATION, "--client.prot=1"));
+        List<Event> events =
+                parse(runAndCaptureOutput(BrokerMain.class, "json", ExitCode.BAD_CONFIGURATION, "--client.prot=1"));
 
         assertThat(events).singleElement().satisfies(event -> {
             assertThat(event.level()).isEqualTo("ERROR");
@@ -88,7 +89,7 @@ final class JsonLogsTest {
 
     @Test
     void unknownLogFormatFailsStartup() throws Exception {
-        assertThat(run(NoisyServer.class, "jsno", ExitCode.BAD_CONFIGURATION))
+        assertThat(runAndCaptureOutput(NoisyServer.class, "jsno", ExitCode.BAD_CONFIGURATION))
                 .contains("ARGOSY_LOG_FORMAT: unknown format 'jsno' (allowed: text or json)");
     }
 
@@ -99,7 +100,8 @@ final class JsonLogsTest {
     }
 
     /** Returns the standard output and standard error of a process that runs in an ASCII locale. */
-    private String run(Class<?> main, String format, ExitCode expected, String... arguments) throws Exception {
+    private String runAndCaptureOutput(Class<?> main, String format, ExitCode expected, String... arguments)
+            throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",

@@ -69,7 +69,7 @@ public final class LeaderFixture {
     public final TopicTable topics;
     public final QueueIndex queues;
     public final PublishApplier publishApplier;
-    public final CompactBatchApplier compact;
+    public final CompactBatchApplier compactBatchApplier;
     public final ConsumerGroupTable groupTable;
     public final ConditionalEnqueueApplier enqueueApplier;
     public final PendingMessageTable pendingTable;
@@ -103,7 +103,7 @@ public final class LeaderFixture {
         topics = state.topics();
         queues = state.queues();
         publishApplier = state.publishApplier();
-        compact = state.compact();
+        compactBatchApplier = state.compactBatchApplier();
         groupTable = state.consumerGroups();
         enqueueApplier = state.enqueueApplier();
         pendingTable = state.pending();
@@ -124,13 +124,13 @@ public final class LeaderFixture {
                 proposer,
                 reserveAllocator(capacity, group -> false),
                 beforeTrim,
-                copier(),
+                preTrimCopier(),
                 RetentionConfig.of(capacity, segmentBytes),
                 clock);
     }
 
     /** Does all its work on the calling thread. */
-    public PreTrimCopier copier() {
+    public PreTrimCopier preTrimCopier() {
         MonotonicScheduler withoutDelay = new MonotonicScheduler() {
             @Override
             public long nanoTime() {
@@ -195,7 +195,7 @@ public final class LeaderFixture {
     }
 
     /** Takes messages to all topics but one. */
-    public static WriteGate gateRejecting(String topic, String reason) {
+    public static WriteGate rejectingWriteGate(String topic, String reason) {
         return new WriteGate() {
             @Override
             public Optional<String> rejectionReason() {

@@ -64,7 +64,7 @@ final class LocalCluster implements AutoCloseable {
     private final SortedMap<Integer, Broker> brokers = new TreeMap<>();
     private final Namesrv namesrv;
     private final List<ManagedChannel> adminChannels = new ArrayList<>();
-    private final List<Broker> otherGroups = new ArrayList<>();
+    private final List<Broker> otherGroupBrokers = new ArrayList<>();
     private int featureLevelMin;
 
     /** Small segments: a fresh one is written with zeros ahead, and a test has several replicas on one disk. */
@@ -85,7 +85,7 @@ final class LocalCluster implements AutoCloseable {
         for (int id = 1; id <= replicas; id++) {
             addresses.put(id, freeAddresses());
         }
-        this.namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
+        this.namesrv = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile));
     }
 
     /**
@@ -182,7 +182,7 @@ final class LocalCluster implements AutoCloseable {
         brokers.put(id, broker);
         Long delaySeed = Long.getLong("argosy.delaySeed");
         if (delaySeed != null) {
-            delayWhileFollower(broker, new SplittableRandom(delaySeed + id));
+            delayApplyWhileFollower(broker, new SplittableRandom(delaySeed + id));
         }
     }
 
@@ -190,7 +190,7 @@ final class LocalCluster implements AutoCloseable {
      * Pauses a follower's applier for 0 to 300 ms after each batch of entries. This exposes tests that read from a
      * follower without waiting for it.
      */
-    private static void delayWhileFollower(Broker broker, SplittableRandom random) {
+    private static void delayApplyWhileFollower(Broker broker, SplittableRandom random) {
         broker.leader().state().machine().onApplied(entries -> {
             RaftStatus status = broker.node().status();
             if (!status.leader().equals(Optional.of(status.self()))) {
@@ -205,7 +205,7 @@ final class LocalCluster implements AutoCloseable {
 
     /** Another broker group, of one replica. */
     Broker startGroup(String name, ReplicaAddresses addresses) throws Exception {
-        BrokerConfig config = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                 1,
                 new TreeMap<>(Map.of(1, addresses)),
                 new HostPort("127.0.0.1", 0),
@@ -213,7 +213,7 @@ final class LocalCluster implements AutoCloseable {
                 secretFile,
                 List.of(namesrv.registrationAddress()));
         Broker broker = Broker.start(config.withGroup(name), FAIL_LOUDLY);
-        otherGroups.add(broker);
+        otherGroupBrokers.add(broker);
         broker.node().bootstrap().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         awaitReady(List.of(broker));
         return broker;
@@ -230,7 +230,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     BrokerConfig config(int id) {
-        return BrokerConfig.local(
+        return BrokerConfig.forEmbeddedBroker(
                         id,
                         addresses,
                         new HostPort("127.0.0.1", 0),
@@ -340,7 +340,7 @@ final class LocalCluster implements AutoCloseable {
     public void close() {
         adminChannels.forEach(ManagedChannel::shutdownNow);
         brokers.values().forEach(Broker::close);
-        otherGroups.forEach(Broker::close);
+        otherGroupBrokers.forEach(Broker::close);
         namesrv.close();
     }
 

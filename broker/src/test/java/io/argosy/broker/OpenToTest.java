@@ -59,26 +59,26 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OpenToTest {
 
-    private static final String ALLOWED = "LET IN";
-    private static final String DENIED = "UNAUTHORIZED";
+    private static final String ALLOWED_OUTCOME = "LET IN";
+    private static final String DENIED_OUTCOME = "UNAUTHORIZED";
     private static final MethodDescriptor<?, ?> SEND = MessagingServiceGrpc.getSendMessageMethod();
 
     @TempDir
     private static Path directory;
 
-    private final Map<String, Row> rows = RpcAuthorizationMatrixTest.rows();
+    private final Map<String, Row> authorizationRowsByMethod = RpcAuthorizationMatrixTest.rows();
     private FileConfiguredBroker server;
     private ManagedChannel port;
-    private long version;
+    private long settingsVersion;
 
     @BeforeAll
     void start() throws Exception {
         server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
         port = server.channel(server.broker.clientAddress());
-        await().until(() -> callOutcome(port, SEND, STRANGER, false).equals(ALLOWED));
+        await().until(() -> callOutcome(port, SEND, STRANGER, false).equals(ALLOWED_OUTCOME));
         assertThat(callOutcome(port, SEND, TestUser.WRITER, true))
                 .as("before there is any user")
-                .isEqualTo(DENIED);
+                .isEqualTo(DENIED_OUTCOME);
     }
 
     @AfterAll
@@ -97,7 +97,7 @@ final class OpenToTest {
         ClusterSettings settings = AccessSettings.withUsers(server.secret, RpcAuthorizationMatrixTest.SECRET, users)
                 .setAccess(mode)
                 .build();
-        ReplaceSettingsRequest request = AccessSettings.replaceRequest(settings, ++version);
+        ReplaceSettingsRequest request = AccessSettings.replaceRequest(settings, ++settingsVersion);
         assertOk(server.adminChannel().replaceSettings(request).getStatus());
         assertThat(server.adminChannel()
                         .describeSettings(DescribeSettingsRequest.getDefaultInstance())
@@ -122,22 +122,23 @@ final class OpenToTest {
         return RpcAuthorizationMatrixTest.authorizationOutcome(
                 channel,
                 method,
-                Objects.requireNonNull(rows.get(method.getFullMethodName())).request(),
+                Objects.requireNonNull(authorizationRowsByMethod.get(method.getFullMethodName()))
+                        .request(),
                 headers);
     }
 
-    private List<MethodDescriptor<?, ?>> guardedRpcs() throws Exception {
+    private List<MethodDescriptor<?, ?>> accessControlledRpcs() throws Exception {
         return RpcAuthorizationMatrixTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
-                .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))
+                .filter(method -> Optional.ofNullable(authorizationRowsByMethod.get(method.getFullMethodName()))
                         .filter(row -> row.requirement() != Requirement.NOTHING)
                         .isPresent())
                 .toList();
     }
 
     @Test
-    void everyRpcRequiresAuthenticationOnlyFromRemoteClients() throws Exception {
-        List<MethodDescriptor<?, ?>> rpcs = guardedRpcs();
+    void onlyRemoteClientsMustAuthenticateForRpcs() throws Exception {
+        List<MethodDescriptor<?, ?>> rpcs = accessControlledRpcs();
         List<String> wrong = new ArrayList<>();
         for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG)) {
             setAccessMode(mode);
@@ -147,7 +148,7 @@ final class OpenToTest {
                         callOutcome(port, rpc, STRANGER, true),
                         callOutcome(port, rpc, TestUser.FORGER, true),
                         callOutcome(port, rpc, WITHOUT_RIGHTS, true));
-                if (!responses.equals(List.of(ALLOWED, DENIED, DENIED, ALLOWED))) {
+                if (!responses.equals(List.of(ALLOWED_OUTCOME, DENIED_OUTCOME, DENIED_OUTCOME, ALLOWED_OUTCOME))) {
                     wrong.add(mode + " " + rpc.getFullMethodName() + " " + responses);
                 }
             }
@@ -170,10 +171,10 @@ final class OpenToTest {
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         setAccessMode(AccessMode.ACCESS_MODE_OFF);
 
-        await().until(() -> callOutcome(namesrv, receive, STRANGER, true).equals(DENIED));
-        assertThat(callOutcome(namesrv, receive, STRANGER, false)).isEqualTo(ALLOWED);
-        assertThat(callOutcome(namesrv, receive, STRANGER, true)).isEqualTo(DENIED);
-        assertThat(callOutcome(namesrv, receive, WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED);
+        await().until(() -> callOutcome(namesrv, receive, STRANGER, true).equals(DENIED_OUTCOME));
+        assertThat(callOutcome(namesrv, receive, STRANGER, false)).isEqualTo(ALLOWED_OUTCOME);
+        assertThat(callOutcome(namesrv, receive, STRANGER, true)).isEqualTo(DENIED_OUTCOME);
+        assertThat(callOutcome(namesrv, receive, WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED_OUTCOME);
     }
 
     @Test
@@ -190,8 +191,8 @@ final class OpenToTest {
         try {
             assertThat(callOutcome(far, SEND, STRANGER, false))
                     .as("it says that it is here")
-                    .isEqualTo(DENIED);
-            assertThat(callOutcome(far, SEND, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
+                    .isEqualTo(DENIED_OUTCOME);
+            assertThat(callOutcome(far, SEND, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED_OUTCOME);
         } finally {
             far.shutdownNow();
         }
@@ -211,16 +212,16 @@ final class OpenToTest {
             ManagedChannel local = strict.channel(strict.broker.clientAddress());
             assertThat(callOutcome(local, SEND, localClientHeaders()))
                     .as("before there is any user")
-                    .isEqualTo(DENIED);
+                    .isEqualTo(DENIED_OUTCOME);
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
                 setAccessMode(strict, mode);
                 await().until(() ->
-                        callOutcome(local, SEND, WITHOUT_RIGHTS, false).equals(ALLOWED));
-                for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
+                        callOutcome(local, SEND, WITHOUT_RIGHTS, false).equals(ALLOWED_OUTCOME));
+                for (MethodDescriptor<?, ?> rpc : accessControlledRpcs()) {
                     assertThat(Stream.of(STRANGER, TestUser.FORGER, WITHOUT_RIGHTS)
                                     .map(who -> callOutcome(local, rpc, who, false)))
                             .as("%s %s", mode, rpc.getFullMethodName())
-                            .containsExactly(DENIED, DENIED, ALLOWED);
+                            .containsExactly(DENIED_OUTCOME, DENIED_OUTCOME, ALLOWED_OUTCOME);
                 }
             }
             assertAuthenticationRequired(strict, InetAddress.getLoopbackAddress());
@@ -241,8 +242,8 @@ final class OpenToTest {
             ManagedChannel channel = channelFrom(from, server);
             try {
                 await().until(() ->
-                        callOutcome(channel, receive, STRANGER, false).equals(DENIED));
-                assertThat(callOutcome(channel, receive, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
+                        callOutcome(channel, receive, STRANGER, false).equals(DENIED_OUTCOME));
+                assertThat(callOutcome(channel, receive, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED_OUTCOME);
             } finally {
                 channel.shutdownNow();
             }
@@ -294,7 +295,8 @@ final class OpenToTest {
         InetSocketAddress to = server.broker.clientAddress().resolve();
         try (RemotingSocket socket =
                 new RemotingSocket(new Socket(to.getAddress(), to.getPort(), from, 0), user, secret)) {
-            RemotingSocket.Received response = socket.call(105, Map.of("topic", ClientRequests.TOPIC.getName()), "");
+            RemotingSocket.ReceivedFrame response =
+                    socket.call(105, Map.of("topic", ClientRequests.TOPIC.getName()), "");
             return response.remark() + response.bodyText();
         }
     }

@@ -20,7 +20,7 @@ import io.argosy.proto.v1.ForgetTopicRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.server.remoting.RemotingSocket.Stored;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class OperatorFailoverTest {
     private static final int COMMIT_OFFSET = 15;
     private static final int HEARTBEAT = 34;
     private static final int UNREGISTER = 35;
-    private static final int RETRY_AT_OFFSET = 20;
+    private static final int PULL_RETRY_IMMEDIATELY = 20;
     private static final int OFFSET_MOVED = 21;
 
     @TempDir
@@ -86,7 +86,7 @@ class OperatorFailoverTest {
             requireSuccess(connection.call(HEARTBEAT, Map.of(), """
                     {"clientID":"%s","consumerDataSet":[{"groupName":"%s","messageModel":"%s",
                     "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(name, name, model, name)));
-            assertThat(bodiesFrom(0)).hasSize(2);
+            assertThat(pullBodiesFrom(0)).hasSize(2);
         }
 
         void createTopic(String... bodies) throws IOException {
@@ -107,13 +107,13 @@ class OperatorFailoverTest {
             createTopic("new0", "new1", "new2");
         }
 
-        Received pull(long offset, int messagesMax) throws IOException {
+        ReceivedFrame pull(long offset, int messagesMax) throws IOException {
             return request(
                     PULL_MESSAGE,
                     Map.of("queueOffset", Long.toString(offset), "maxMsgNums", Integer.toString(messagesMax)));
         }
 
-        List<String> bodiesFrom(long offset) throws IOException {
+        List<String> pullBodiesFrom(long offset) throws IOException {
             return requireSuccess(pull(offset, 32)).messages().stream()
                     .map(Stored::body)
                     .toList();
@@ -131,7 +131,7 @@ class OperatorFailoverTest {
             requireSuccess(request(UNREGISTER, Map.of("clientID", name)));
         }
 
-        private Received request(int code, Map<String, String> fields) throws IOException {
+        private ReceivedFrame request(int code, Map<String, String> fields) throws IOException {
             Map<String, String> all = new HashMap<>(Map.of("consumerGroup", name, "topic", name, "queueId", "0"));
             all.putAll(fields);
             return connection.call(code, all, "");
@@ -140,7 +140,7 @@ class OperatorFailoverTest {
 
     /** The responses to the commands that running consumers would overwrite. */
     private record Responses(
-            AdminStatus seek, AdminStatus moveToDlq, AdminStatus deleteOffsets, AdminStatus deleteGroup) {
+            AdminStatus seekStatus, AdminStatus moveToDlq, AdminStatus deleteOffsets, AdminStatus deleteGroup) {
 
         static Responses runAdminCommands(String group) {
             return new Responses(
@@ -155,7 +155,7 @@ class OperatorFailoverTest {
                                     .setTopic(group)
                                     .build())
                             .getStatus(),
-                    OperatorFailoverTest.delete(group));
+                    OperatorFailoverTest.deleteGroup(group));
         }
     }
 
@@ -212,36 +212,36 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void consumerOfARecreatedTopicContinuesAtItsFirstMessageAndCannotCommitItsOldOffset() throws IOException {
+    void consumerWithAStaleOffsetRestartsAtTheBeginningOfARecreatedTopic() throws IOException {
         pushConsumer.commit(2);
-        Received stale = pushConsumer.pull(2, 32);
+        ReceivedFrame stale = pushConsumer.pull(2, 32);
 
         assertThat(stale.code()).isEqualTo(OFFSET_MOVED);
         assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
         assertThat(pushConsumer.committedOffset()).isEqualTo("0");
-        assertThat(pushConsumer.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
+        assertThat(pushConsumer.pullBodiesFrom(0)).containsExactly("new0", "new1", "new2");
     }
 
     @Test
-    void broadcastConsumerOfARecreatedTopicContinuesAtItsFirstMessage() throws IOException {
-        Received stale = broadcastConsumer.pull(2, 32);
+    void broadcastConsumerRestartsAtTheBeginningOfARecreatedTopic() throws IOException {
+        ReceivedFrame stale = broadcastConsumer.pull(2, 32);
 
-        assertThat(stale.code()).isEqualTo(RETRY_AT_OFFSET);
+        assertThat(stale.code()).isEqualTo(PULL_RETRY_IMMEDIATELY);
         assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
-        assertThat(broadcastConsumer.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
-        assertThat(broadcastConsumer.bodiesFrom(2)).containsExactly("new2");
+        assertThat(broadcastConsumer.pullBodiesFrom(0)).containsExactly("new0", "new1", "new2");
+        assertThat(broadcastConsumer.pullBodiesFrom(2)).containsExactly("new2");
     }
 
     @Test
-    void consumerThatThePreviousLeaderRedirectedContinuesButCannotCommitItsOldOffset() throws IOException {
+    void staleOffsetCommitIsIgnoredAfterThePreviousLeaderCorrectedTheOffset() throws IOException {
         redirectedConsumer.commit(2);
 
-        assertThat(redirectedConsumer.bodiesFrom(1)).containsExactly("new1", "new2");
+        assertThat(redirectedConsumer.pullBodiesFrom(1)).containsExactly("new1", "new2");
         assertThat(redirectedConsumer.committedOffset()).isEqualTo("0");
     }
 
     @Test
-    void consumerThatHasCommittedInTheNewTopicCanCommitBeforeItsFirstPullFromTheNewLeader() throws IOException {
+    void consumerRecoveredFromTopicRecreationCanCommitRightAfterFailover() throws IOException {
         recoveredConsumer.commit(2);
 
         assertThat(recoveredConsumer.committedOffset()).isEqualTo("2");
@@ -251,13 +251,13 @@ class OperatorFailoverTest {
     void consumersWithoutAStaleOffsetPullFromTheRequestedOffset() throws IOException {
         assertThat(restartedConsumer.committedOffset()).isEqualTo("0");
 
-        assertThat(restartedConsumer.bodiesFrom(2)).containsExactly("new2");
-        assertThat(unaffectedConsumer.bodiesFrom(1)).containsExactly("old1");
+        assertThat(restartedConsumer.pullBodiesFrom(2)).containsExactly("new2");
+        assertThat(unaffectedConsumer.pullBodiesFrom(1)).containsExactly("old1");
     }
 
     @Test
     void offsetCommandsAreRejectedUntilTheNewLeaderKnowsTheRunningConsumers() {
-        assertRejected(responsesAfterFailover.seek, "run this command again in");
+        assertRejected(responsesAfterFailover.seekStatus, "run this command again in");
         assertRejected(responsesAfterFailover.moveToDlq, "run this command again in");
         // These two have another reason once the leader has seen the consumer.
         assertRejected(responsesAfterFailover.deleteOffsets, "consumers");
@@ -265,13 +265,13 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void deletingABroadcastGroupThatIsNotStoredFreesItsName() throws IOException {
+    void deletingAnUnpersistedBroadcastGroupMakesTheNameReusable() throws IOException {
         Consumer consumer = Consumer.open("unstored");
         consumer.join("BROADCASTING");
         await().until(() -> cluster.broker(leader)
                 .leader()
                 .noEffectExplainer()
-                .startPositionProblem("unstored")
+                .explainIneffectiveStartPosition("unstored")
                 .isPresent());
         ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
                 .setName("unstored")
@@ -282,21 +282,21 @@ class OperatorFailoverTest {
         consumer.stop();
 
         await().untilAsserted(() -> {
-            assertOk(delete("unstored"));
+            assertOk(deleteGroup("unstored"));
             assertOk(admin.configureGroup(create).getStatus());
         });
         assertRejected(rejection, "argosy group delete unstored");
-        assertThat(delete("never-seen").getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
+        assertThat(deleteGroup("never-seen").getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
     }
 
     @Test
-    void stoppedBroadcastGroupRejectsASeekAndAStartingPosition() {
+    void stoppedBroadcastGroupRejectsSeeksAndStartPositionChanges() {
         assertRejected(seek("stopped-broadcast", "stopped-broadcast").getStatus(), "offsets.json");
         assertRejected(startAtLatest("stopped-broadcast"), "setConsumeFromWhere");
     }
 
     @Test
-    void nonBroadcastConsumerLiftsTheBroadcastRestrictionsOfItsGroup() {
+    void formerBroadcastGroupAcceptsAStartPositionOnceAClusteringConsumerJoins() {
         assertRejected(startAtLatest("former-broadcast"), "start one of its new consumers");
 
         try (ArgosyClient client = cluster.client()) {
@@ -319,7 +319,7 @@ class OperatorFailoverTest {
         assertThat(response.getConsumersUnknown()).isTrue();
     }
 
-    private static AdminStatus delete(String group) {
+    private static AdminStatus deleteGroup(String group) {
         return admin.deleteGroup(DeleteGroupRequest.newBuilder().setName(group).build())
                 .getStatus();
     }
@@ -342,7 +342,7 @@ class OperatorFailoverTest {
         assertThat(status.getMessage()).contains(alternative);
     }
 
-    private static Received requireSuccess(Received reply) {
+    private static ReceivedFrame requireSuccess(ReceivedFrame reply) {
         assertThat(reply.code()).as(reply.remark()).isZero();
         return reply;
     }

@@ -7,7 +7,7 @@ import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.PendingRetries;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.server.remoting.RemotingSocket.Stored;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
@@ -25,42 +25,42 @@ final class PendingRetriesTest {
     private static final int PULL_MESSAGE = 11;
     private static final int COMMIT_OFFSET = 15;
     private static final int SEND_BACK = 36;
-    private static final String ONE_SECOND = "1";
-    private static final String TWO_HOURS = "18";
+    private static final String ONE_SECOND_DELAY_LEVEL = "1";
+    private static final String TWO_HOURS_DELAY_LEVEL = "18";
 
     @TempDir
     private Path directory;
 
     @Test
-    void retriesCountUntilTheyAreAcknowledgedAcrossAFailoverAndARestart() throws Exception {
+    void countOfUnacknowledgedRetriesSurvivesFailoverAndRestart() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
-            sendAndFail(cluster, ONE_SECOND, TWO_HOURS, TWO_HOURS);
-            awaitCounts(cluster, 2, 1);
+            produceAndSendBackForRetry(cluster, ONE_SECOND_DELAY_LEVEL, TWO_HOURS_DELAY_LEVEL, TWO_HOURS_DELAY_LEVEL);
+            awaitRetryCounts(cluster, 2, 1);
 
             int first = cluster.awaitLeader();
             cluster.stopBroker(first);
-            awaitCounts(cluster, 2, 1);
+            awaitRetryCounts(cluster, 2, 1);
 
             cluster.startBroker(first);
             cluster.transferLeadership(first);
-            awaitCounts(cluster, 2, 1);
+            awaitRetryCounts(cluster, 2, 1);
 
             request(cluster, COMMIT_OFFSET, Map.of("topic", "%RETRY%billing", "commitOffset", "1"));
-            awaitCounts(cluster, 2, 0);
+            awaitRetryCounts(cluster, 2, 0);
         }
     }
 
     @Test
     void countIsUnknownBelowFeatureLevel17() throws Exception {
         try (LocalCluster cluster = LocalCluster.startAtFeatureLevel(directory, 16)) {
-            sendAndFail(cluster, TWO_HOURS);
+            produceAndSendBackForRetry(cluster, TWO_HOURS_DELAY_LEVEL);
 
-            assertThat(describe(cluster).getName()).isEqualTo("billing");
-            assertThat(describe(cluster).hasPendingRetries()).isFalse();
+            assertThat(describeGroup(cluster).getName()).isEqualTo("billing");
+            assertThat(describeGroup(cluster).hasPendingRetries()).isFalse();
         }
     }
 
-    private static void sendAndFail(LocalCluster cluster, String... delayLevels) throws IOException {
+    private static void produceAndSendBackForRetry(LocalCluster cluster, String... delayLevels) throws IOException {
         for (int offset = 0; offset < delayLevels.length; offset++) {
             request(cluster, SEND_MESSAGE, Map.of("producerGroup", "p"));
             Stored message = request(cluster, PULL_MESSAGE, Map.of("queueOffset", Integer.toString(offset)))
@@ -75,26 +75,27 @@ final class PendingRetriesTest {
         request(cluster, COMMIT_OFFSET, Map.of("commitOffset", Integer.toString(delayLevels.length)));
     }
 
-    private static Received request(LocalCluster cluster, int code, Map<String, String> fields) throws IOException {
+    private static ReceivedFrame request(LocalCluster cluster, int code, Map<String, String> fields)
+            throws IOException {
         Map<String, String> all = new HashMap<>(Map.of("consumerGroup", "billing", "topic", "orders", "queueId", "0"));
         all.putAll(fields);
         int port = cluster.config(cluster.awaitLeader()).listen().client().port();
         try (RemotingSocket client = new RemotingSocket(port, "app", "unchecked")) {
-            Received reply = client.call(code, all, code == SEND_MESSAGE ? "order" : "");
+            ReceivedFrame reply = client.call(code, all, code == SEND_MESSAGE ? "order" : "");
             assertThat(reply.code()).as(reply.remark()).isZero();
             return reply;
         }
     }
 
-    private static DescribeGroupResponse describe(LocalCluster cluster) throws Exception {
+    private static DescribeGroupResponse describeGroup(LocalCluster cluster) throws Exception {
         return cluster.admin(cluster.awaitLeader())
                 .describeGroup(
                         DescribeGroupRequest.newBuilder().setName("billing").build());
     }
 
-    private static void awaitCounts(LocalCluster cluster, long waiting, long due) {
+    private static void awaitRetryCounts(LocalCluster cluster, long waiting, long due) {
         await().untilAsserted(() -> {
-            assertThat(describe(cluster).getPendingRetries())
+            assertThat(describeGroup(cluster).getPendingRetries())
                     .isEqualTo(PendingRetries.newBuilder()
                             .setWaiting(waiting)
                             .setDue(due)

@@ -53,7 +53,7 @@ final class RecordedAlertsTest {
             }
             ports.put("namesrv", cluster.namesrv().opsAddress());
             await().until(() -> exportsMetric(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
-            record(series, ports);
+            recordMetricSamples(series, ports);
             well = series.lastSampleSeconds();
 
             assertOk(admin.buryMessage(BuryMessageRequest.newBuilder()
@@ -71,7 +71,7 @@ final class RecordedAlertsTest {
             await().until(() -> exportsMetric(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
                     && exportsMetric(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
                     && exportsMetric(cluster, leader, "argosy_raft_peer_reachable{peer=\"" + lost + "\"", "0.0"));
-            record(series, ports);
+            recordMetricSamples(series, ports);
         }
 
         Path test = Files.writeString(
@@ -86,7 +86,8 @@ final class RecordedAlertsTest {
     }
 
     /** Records enough samples for an alert that fires after one minute. */
-    private static void record(RecordedSeries series, Map<String, HostPort> ports) throws InterruptedException {
+    private static void recordMetricSamples(RecordedSeries series, Map<String, HostPort> ports)
+            throws InterruptedException {
         for (int i = 0; i < 7; i++) {
             series.scrape(ports);
         }

@@ -22,7 +22,7 @@ final class RecordedSeries {
 
     static final int INTERVAL_SECONDS = 15;
 
-    private static final Pattern SAMPLE = Pattern.compile("(argosy_[a-z_]+)(?:\\{(.*)})? (\\S+)");
+    private static final Pattern SAMPLE_LINE_PATTERN = Pattern.compile("(argosy_[a-z_]+)(?:\\{(.*)})? (\\S+)");
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Map<String, List<String>> series = new TreeMap<>();
@@ -40,7 +40,7 @@ final class RecordedSeries {
                 add("up{" + target + "}", "1");
                 response.body()
                         .lines()
-                        .map(SAMPLE::matcher)
+                        .map(SAMPLE_LINE_PATTERN::matcher)
                         .filter(Matcher::matches)
                         .forEach(line -> {
                             String labels = line.group(2) == null ? "" : "," + line.group(2);

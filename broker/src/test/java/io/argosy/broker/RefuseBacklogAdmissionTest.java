@@ -90,51 +90,51 @@ class RefuseBacklogAdmissionTest {
     @Test
     void switchToRefusePolicyIsRejectedWhileTheBacklogIsTooLarge() throws IOException {
         createBacklog("changed");
-        assertAccepted(seek(TENANT, seekRequest("changed", 0)));
+        assertAccepted(seekAs(TENANT, seekRequest("changed", 0)));
 
         assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("changed")).get(0))
                 .contains("of unread messages");
         assertThat(dryRunErrors(TestUser.SUPERUSER, switchToRefusePolicyRequest("changed")))
                 .isEmpty();
-        assertRejected(alter(TENANT, switchToRefusePolicyRequest("changed")));
+        assertRejected(alterTopicAs(TENANT, switchToRefusePolicyRequest("changed")));
 
-        assertAccepted(seek(TENANT, seekRequest("changed", 20)));
+        assertAccepted(seekAs(TENANT, seekRequest("changed", 20)));
         assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("changed"))).isEmpty();
-        assertAccepted(alter(TENANT, switchToRefusePolicyRequest("changed")));
+        assertAccepted(alterTopicAs(TENANT, switchToRefusePolicyRequest("changed")));
     }
 
     @Test
-    void largeOffsetRewindIsAlsoRejectedInADryRunAndOverRemoting() throws IOException {
+    void offsetRewindThatCreatesAnOversizedBacklogIsRejected() throws IOException {
         createBacklog("reset");
-        assertAccepted(seek(TENANT, seekRequest("reset", 20)));
-        assertAccepted(alter(TENANT, switchToRefusePolicyRequest("reset")));
+        assertAccepted(seekAs(TENANT, seekRequest("reset", 20)));
+        assertAccepted(alterTopicAs(TENANT, switchToRefusePolicyRequest("reset")));
 
-        assertRejected(seek(TENANT, seekRequest("reset", 0).setDryRun(true)));
-        assertRejected(seek(TENANT, seekRequest("reset", 0)));
+        assertRejected(seekAs(TENANT, seekRequest("reset", 0).setDryRun(true)));
+        assertRejected(seekAs(TENANT, seekRequest("reset", 0)));
         try (RemotingSocket mqadmin = connect(TENANT)) {
             assertThat(mqadmin.call(RESET_OFFSETS, Map.of("group", GROUP, "topic", "reset", "timestamp", "0"), "")
                             .remark())
                     .contains("manage the cluster");
         }
 
-        assertAccepted(seek(TENANT, seekRequest("reset", 19)));
-        assertAccepted(seek(TestUser.SUPERUSER, seekRequest("reset", 0)));
+        assertAccepted(seekAs(TENANT, seekRequest("reset", 19)));
+        assertAccepted(seekAs(TestUser.SUPERUSER, seekRequest("reset", 0)));
         // A backlog that is already too large prevents no change that leaves it the same or smaller.
-        assertAccepted(seek(TENANT, seekRequest("reset", 1)));
-        assertAccepted(alter(TENANT, switchToRefusePolicyRequest("reset")));
-        assertAccepted(seek(TENANT, seekRequest("reset", 20)));
+        assertAccepted(seekAs(TENANT, seekRequest("reset", 1)));
+        assertAccepted(alterTopicAs(TENANT, switchToRefusePolicyRequest("reset")));
+        assertAccepted(seekAs(TENANT, seekRequest("reset", 20)));
     }
 
     @Test
-    void topicReserveReductionAndUndeleteAreRejectedIfTheBacklogDoesNotFit() throws IOException {
+    void oversizedBacklogPreventsReducingReservedSpaceAndUndeletingTheTopic() throws IOException {
         createBacklog("restored");
-        assertAccepted(alter(
+        assertAccepted(alterTopicAs(
                 TestUser.SUPERUSER, switchToRefusePolicyRequest("restored").setReserveBytes(2 << 20)));
         var topics = cluster.broker(1).leader().state().topics();
         int id = topics.topic("restored").orElseThrow().topicId();
 
-        assertRejected(
-                alter(TENANT, AlterTopicRequest.newBuilder().setName("restored").setReserveBytes(0)));
+        assertRejected(alterTopicAs(
+                TENANT, AlterTopicRequest.newBuilder().setName("restored").setReserveBytes(0)));
 
         assertAccepted(adminAs(TENANT)
                 .deleteTopic(DeleteTopicRequest.newBuilder().setName("restored").build())
@@ -159,7 +159,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void dryRunLimitsBacklogMeasurementsPerTopic() {
+    void dryRunRejectsTooManyChangesToTheSameTopic() {
         var change = switchToRefusePolicyRequest("repeated");
 
         assertThat(dryRunErrors(TENANT, change, change, change)).containsOnlyKeys(2);
@@ -212,7 +212,7 @@ class RefuseBacklogAdmissionTest {
         return SeekGroupRequest.newBuilder().setGroup(GROUP).setTopic(topic).setOffset(offset);
     }
 
-    private static AdminStatus seek(TestUser who, SeekGroupRequest.Builder request) {
+    private static AdminStatus seekAs(TestUser who, SeekGroupRequest.Builder request) {
         return adminAs(who).seekGroup(request.build()).getStatus();
     }
 
@@ -220,7 +220,7 @@ class RefuseBacklogAdmissionTest {
         return AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
     }
 
-    private static AdminStatus alter(TestUser who, AlterTopicRequest.Builder request) {
+    private static AdminStatus alterTopicAs(TestUser who, AlterTopicRequest.Builder request) {
         return adminAs(who).alterTopic(request.build()).getStatus();
     }
 

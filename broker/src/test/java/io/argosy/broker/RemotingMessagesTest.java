@@ -25,7 +25,7 @@ import io.argosy.proto.v2.QueryOffsetPolicy;
 import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.server.remoting.RemotingSocket.Stored;
 import io.argosy.wire.auth.ClusterSecret;
 import io.grpc.Grpc;
@@ -102,9 +102,9 @@ class RemotingMessagesTest {
     // ---- transactions ----
 
     @Test
-    void checkCountAndTransactionFlagAreSetOnChecksButNotOnCommittedMessages() throws Exception {
-        sendHalf("checked", "slow", Map.of("CHECK_IMMUNITY_TIME_IN_SECONDS", "900"));
-        sendHalf("checked", "orphan", Map.of());
+    void transactionPropertiesAppearInTransactionChecksButNotInCommittedMessages() throws Exception {
+        sendHalfMessage("checked", "slow", Map.of("CHECK_IMMUNITY_TIME_IN_SECONDS", "900"));
+        sendHalfMessage("checked", "orphan", Map.of());
         cluster.advanceTime(Duration.ofSeconds(10));
         // Only now: a replica with a producer scans half messages, and pauses in proportion to the time that a scan
         // took.
@@ -114,14 +114,15 @@ class RemotingMessagesTest {
                     Map.of(),
                     "{\"clientID\":\"p\",\"producerDataSet\":[{\"groupName\":\"checked\"}],\"consumerDataSet\":[]}"));
 
-            Received check = producer.awaitServerRequest();
+            ReceivedFrame check = producer.awaitServerRequest();
 
             assertThat(check.code()).isEqualTo(CHECK_TRANSACTION);
             assertThat(check.messages().get(0).body()).isEqualTo("orphan");
             assertThat(check.messages().get(0).properties())
                     .containsEntry("TRAN_MSG", "true")
                     .containsEntry("TRANSACTION_CHECK_TIMES", "1");
-            requireSuccess(producer.call(END_TRANSACTION, merge(check.fields(), commitFields("checked")), ""));
+            requireSuccess(
+                    producer.call(END_TRANSACTION, merge(check.fields(), transactionCommitFields("checked")), ""));
         }
         assertThat(pull("checked", 0).properties()).doesNotContainKeys("TRAN_MSG", "TRANSACTION_CHECK_TIMES");
     }
@@ -129,13 +130,13 @@ class RemotingMessagesTest {
     /** The committer of Apache Flink's sink is such a producer. */
     @Test
     void producerWithoutARouteCommitsThroughTheNameServer() throws Exception {
-        Received half = sendHalf("sink", "record", Map.of());
+        ReceivedFrame half = sendHalfMessage("sink", "record", Map.of());
         Map<String, String> commit = merge(
-                commitFields("sink"),
+                transactionCommitFields("sink"),
                 Map.of(
                         "transactionId", half.field("transactionId"),
                         "tranStateTableOffset", half.field("queueOffset"),
-                        "commitLogOffset", Long.toString(position(half.field("msgId")))));
+                        "commitLogOffset", Long.toString(positionInOffsetId(half.field("msgId")))));
 
         assertThat(client.call(END_TRANSACTION, merge(commit, Map.of("bname", "g2")), "")
                         .remark())
@@ -149,15 +150,15 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void relayedSignatureAuthenticatesOnlyTheSignedTransactionAndOutcome() throws Exception {
-        Received signed = sendHalf("replayed", "signed", Map.of());
-        Received other = sendHalf("replayed", "other", Map.of());
+    void signatureCannotBeReplayedForAnotherTransactionOrOutcome() throws Exception {
+        ReceivedFrame signed = sendHalfMessage("replayed", "signed", Map.of());
+        ReceivedFrame other = sendHalfMessage("replayed", "other", Map.of());
         ManagedChannel channel = Grpc.newChannelBuilderForAddress(
                         "127.0.0.1", leaderPort, InsecureChannelCredentials.create())
                 .build();
         try {
-            Metadata headers =
-                    RemotingSocket.relayedHeaders("app", SECRET, "appg1" + position(signed.field("msgId")) + "8");
+            Metadata headers = RemotingSocket.relayedHeaders(
+                    "app", SECRET, "appg1" + positionInOffsetId(signed.field("msgId")) + "8");
             var stub = MessagingServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
 
@@ -181,9 +182,9 @@ class RemotingMessagesTest {
         }
     }
 
-    private static EndTransactionRequest endTransactionRequest(Received half, TransactionResolution outcome) {
+    private static EndTransactionRequest endTransactionRequest(ReceivedFrame half, TransactionResolution outcome) {
         int topicId = Integer.parseInt(half.field("queueOffset"));
-        long ticket = position(half.field("msgId")) & ((1L << 58) - 1);
+        long ticket = positionInOffsetId(half.field("msgId")) & ((1L << 58) - 1);
         return EndTransactionRequest.newBuilder()
                 .setTransactionId(new RecallHandle("g1", topicId, 0, ticket, "").encode())
                 .setResolution(outcome)
@@ -218,7 +219,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void messageThatWasNotRetriedIsRedrivenToItsTopicRegardlessOfProducerProperties() throws Exception {
+    void redriveIgnoresRetryTopicPropertiesSetByTheProducer() throws Exception {
         send("direct", "bad", Map.of("RETRY_TOPIC", "elsewhere", "DLQ_RETRY_TOPIC", "%RETRY%readers"));
         requireSuccess(sendBack("readers", pull("direct", 0), Map.of("delayLevel", "-1")));
 
@@ -233,7 +234,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void forgedDeadLetterMessageNeverReachesTheTopicThatItNames() throws Exception {
+    void forgedOriginTopicCannotRedirectADeadLetterRedrive() throws Exception {
         send("payments", "genuine", Map.of());
         Map<String, String> forged =
                 Map.of("RETRY_TOPIC", "payments", "DLQ_ORIGIN_TOPIC", "payments", "DLQ_RETRY_TOPIC", "payments");
@@ -255,7 +256,7 @@ class RemotingMessagesTest {
 
     /** The limit is 1 retry. Clients set the delay level to 3 plus the count that the message had in the listener. */
     @Test
-    void retryCopyFromAnyJavaConsumerIsDeadLetteredOnlyAfterTheLastAttempt() throws Exception {
+    void messageResentByAJavaConsumerIsDeadLetteredOnlyAfterTheLastAttempt() throws Exception {
         requireSuccess(sendRetryCopy(client, "steppers", "concurrent, first attempt", 1, 1, Map.of("DELAY", "3")));
         requireSuccess(
                 sendRetryCopy(client, "steppers", "orderly 4.9.8", 1, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
@@ -272,12 +273,12 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void listenerThatChangesTheTopicDoesNotRetryAnotherMessage() throws Exception {
+    void sendBackWithAnAlteredTopicNeverRetriesTheWrongMessage() throws Exception {
         send("source", "failed", Map.of());
         send("audit", "unrelated", Map.of());
         Stored failed = pull("source", 0);
 
-        Received withOldPosition = sendBack("relays", failed, Map.of("originTopic", "audit", "offset", "0"));
+        ReceivedFrame withOldPosition = sendBack("relays", failed, Map.of("originTopic", "audit", "offset", "0"));
         requireSuccess(sendBack("relays", failed, Map.of("originTopic", "audit")));
         requireSuccess(sendBack("relays", failed, Map.of("offset", "0")));
 
@@ -328,7 +329,7 @@ class RemotingMessagesTest {
         List<String> pending = new ArrayList<>();
         pending.add(send("reminders", "late", Map.of("DELAY", "18")).field("msgId"));
         pending.add(send("reminders", "later", Map.of("DELAY", "18")).field("msgId"));
-        pending.add(sendHalf("reminders", "half", Map.of()).field("msgId"));
+        pending.add(sendHalfMessage("reminders", "half", Map.of()).field("msgId"));
 
         assertThat(awaitViewMessage(plain))
                 .extracting(Stored::topic, Stored::body)
@@ -384,7 +385,7 @@ class RemotingMessagesTest {
                 .containsExactly("salaries");
         assertThat(viewMessage(client, secret, inShop).code()).isEqualTo(NOT_FOUND);
         try (RemotingSocket stranger = new RemotingSocket(followerPort, "stranger", SECRET)) {
-            Received rejected = viewMessage(stranger, secret, Map.of());
+            ReceivedFrame rejected = viewMessage(stranger, secret, Map.of());
             assertThat(rejected.code()).isEqualTo(NOT_FOUND);
             assertThat(rejected.remark()).doesNotContain("salaries");
         }
@@ -392,7 +393,7 @@ class RemotingMessagesTest {
 
     // ---- requests ----
 
-    private static Received requireSuccess(Received reply) {
+    private static ReceivedFrame requireSuccess(ReceivedFrame reply) {
         assertThat(reply.code()).as(reply.remark()).isZero();
         return reply;
     }
@@ -403,7 +404,7 @@ class RemotingMessagesTest {
         return both;
     }
 
-    private static Received send(
+    private static ReceivedFrame send(
             RemotingSocket by, String topic, String body, Map<String, String> properties, Map<String, String> fields)
             throws IOException {
         String all = RemotingSocket.properties(merge(Map.of("UNIQ_KEY", "id-" + ++messageIdCounter), properties));
@@ -413,12 +414,13 @@ class RemotingMessagesTest {
                 body);
     }
 
-    private static Received send(String topic, String body, Map<String, String> properties) throws IOException {
+    private static ReceivedFrame send(String topic, String body, Map<String, String> properties) throws IOException {
         return requireSuccess(send(client, topic, body, properties, Map.of()));
     }
 
     /** The producer group has the name of the topic. */
-    private static Received sendHalf(String topic, String body, Map<String, String> properties) throws IOException {
+    private static ReceivedFrame sendHalfMessage(String topic, String body, Map<String, String> properties)
+            throws IOException {
         return requireSuccess(send(
                 client,
                 topic,
@@ -427,11 +429,11 @@ class RemotingMessagesTest {
                 Map.of("producerGroup", topic, "sysFlag", "4")));
     }
 
-    private static Map<String, String> commitFields(String producerGroup) {
+    private static Map<String, String> transactionCommitFields(String producerGroup) {
         return Map.of("producerGroup", producerGroup, "commitOrRollback", "8");
     }
 
-    private static Received sendRetryCopy(
+    private static ReceivedFrame sendRetryCopy(
             RemotingSocket by, String group, String body, int count, int max, Map<String, String> properties)
             throws IOException {
         return send(
@@ -443,7 +445,7 @@ class RemotingMessagesTest {
     }
 
     /** With a limit of 1 retry. */
-    private static Received sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
+    private static ReceivedFrame sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
         Map<String, String> usual = Map.of(
                 "group",
                 group,
@@ -461,7 +463,7 @@ class RemotingMessagesTest {
     }
 
     /** At the leader, which knows a topic as soon as a message has created it. */
-    private static Received tryPull(String topic, long offset) throws IOException {
+    private static ReceivedFrame tryPull(String topic, long offset) throws IOException {
         Map<String, String> fields = Map.of(
                 "consumerGroup",
                 "TOOLS_CONSUMER",
@@ -494,13 +496,13 @@ class RemotingMessagesTest {
         assertThat(response.getMoved()).isEqualTo(expected);
     }
 
-    private static long position(String offsetId) {
+    private static long positionInOffsetId(String offsetId) {
         return HexFormat.fromHexDigitsToLong(offsetId, 16, 32);
     }
 
-    private static Received viewMessage(RemotingSocket by, String offsetId, Map<String, String> fields)
+    private static ReceivedFrame viewMessage(RemotingSocket by, String offsetId, Map<String, String> fields)
             throws IOException {
-        return by.call(VIEW_MESSAGE, merge(fields, Map.of("offset", Long.toString(position(offsetId)))), "");
+        return by.call(VIEW_MESSAGE, merge(fields, Map.of("offset", Long.toString(positionInOffsetId(offsetId)))), "");
     }
 
     /** Without a topic, as client 4.9.8 asks. The follower applies a message after the leader. */
@@ -510,12 +512,12 @@ class RemotingMessagesTest {
                 .get(0);
     }
 
-    private static Received search(String topic, String id) throws IOException {
+    private static ReceivedFrame search(String topic, String id) throws IOException {
         return leaderSocket.call(QUERY_MESSAGE, Map.of("topic", topic, "key", id, "_UNIQUE_KEY_QUERY", "true"), "");
     }
 
     @Test
-    void withoutANameServerADrainedFollowerLeavesTheRoutesUntilTheDrainIsCancelled() throws Exception {
+    void brokerServedRoutesOmitADrainedFollowerUntilTheDrainIsCancelled() throws Exception {
         int follower = cluster.awaitLeader() % 3 + 1;
         String port = ":" + cluster.config(follower).listen().client().port() + '"';
         for (boolean undo : List.of(false, true)) {

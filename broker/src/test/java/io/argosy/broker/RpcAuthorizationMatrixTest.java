@@ -116,7 +116,7 @@ class RpcAuthorizationMatrixTest {
 
     static final String SECRET = "s3cret";
     /** As {@code argosy} writes it. */
-    private static final DateTimeFormatter DATE =
+    private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     enum Requirement {
@@ -520,7 +520,7 @@ class RpcAuthorizationMatrixTest {
     private HostPort startStandby() {
         ReplicaAddresses addresses = LocalCluster.freeAddresses();
         Path directory = dir.resolve("standby-" + standbys.size());
-        BrokerConfig config = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                 1,
                 new TreeMap<>(Map.of(1, addresses)),
                 new HostPort("127.0.0.1", 0),
@@ -584,7 +584,7 @@ class RpcAuthorizationMatrixTest {
         headers.put(headerKey("x-mq-client-id"), "client-of-" + caller);
         headers.put(headerKey("x-mq-language"), "JAVA");
         if (caller != TestUser.STRANGER) {
-            String date = DATE.format(Instant.now());
+            String date = DATE_FORMAT.format(Instant.now());
             headers.put(headerKey("x-mq-date-time"), date);
             headers.put(
                     headerKey("authorization"),

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 /** A response of {@code /metrics}. */
 record ServedMetrics(List<Sample> samples) {
 
-    private static final Pattern SAMPLE = Pattern.compile("([a-z_]+)(?:\\{(.*)})? (\\S+)");
-    private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"(?:[^\"\\\\]|\\\\.)*\"");
+    private static final Pattern SAMPLE_LINE_PATTERN = Pattern.compile("([a-z_]+)(?:\\{(.*)})? (\\S+)");
+    private static final Pattern LABEL_PATTERN = Pattern.compile("([a-z_]+)=\"(?:[^\"\\\\]|\\\\.)*\"");
 
     record Sample(String name, Set<String> labels, double value) {}
 
@@ -35,11 +35,12 @@ record ServedMetrics(List<Sample> samples) {
 
     static ServedMetrics of(String text) {
         return new ServedMetrics(text.lines()
-                .map(SAMPLE::matcher)
+                .map(SAMPLE_LINE_PATTERN::matcher)
                 .filter(Matcher::matches)
                 .map(line -> new Sample(
                         line.group(1),
-                        LABEL.matcher(Optional.ofNullable(line.group(2)).orElse(""))
+                        LABEL_PATTERN
+                                .matcher(Optional.ofNullable(line.group(2)).orElse(""))
                                 .results()
                                 .map(label -> label.group(1))
                                 .collect(Collectors.toSet()),

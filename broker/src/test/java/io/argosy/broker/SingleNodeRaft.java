@@ -36,8 +36,8 @@ public final class SingleNodeRaft extends StubRaftNode {
     private long logBytes;
     private boolean applying;
     private boolean cacheEnabled = true;
-    private final Set<Object> readBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
-    private boolean leading = true;
+    private final Set<Object> distinctReadBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
+    private boolean isLeader = true;
     private boolean rejectsWrites;
     private long term = 1;
     private long lastInheritedLogIndex;
@@ -89,7 +89,7 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     /** Returns the number of different arrays into which entries have been read. */
     public synchronized int readBufferCount() {
-        return readBuffers.size();
+        return distinctReadBuffers.size();
     }
 
     /** Whether {@link LogReader#cachedEntry} finds entries. */
@@ -112,12 +112,12 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     /** Proposals are refused with NotLeader while not leading. */
     public synchronized void setLeader(boolean yes) {
-        leading = yes;
+        isLeader = yes;
         term++;
     }
 
-    public synchronized void leadInTerm(long newTerm) {
-        leading = true;
+    public synchronized void becomeLeaderInTerm(long newTerm) {
+        isLeader = true;
         term = newTerm;
     }
 
@@ -141,7 +141,7 @@ public final class SingleNodeRaft extends StubRaftNode {
         }
         Optional<ProposeResult> rejected;
         synchronized (this) {
-            rejected = leading ? rejection : Optional.of(new ProposeResult.NotLeader(Optional.empty()));
+            rejected = isLeader ? rejection : Optional.of(new ProposeResult.NotLeader(Optional.empty()));
             if (rejected.isEmpty()) {
                 pendingProposals.add(new PendingProposal(payload, payloadCrc, listener));
             }
@@ -182,7 +182,7 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     @Override
     public synchronized CompletableFuture<Long> readIndex() {
-        return leading
+        return isLeader
                 ? CompletableFuture.completedFuture(lastIndex())
                 : CompletableFuture.failedFuture(new NotLeaderException("told not to lead"));
     }
@@ -201,9 +201,9 @@ public final class SingleNodeRaft extends StubRaftNode {
         long last = lastIndex();
 
         return status(
-                leading,
+                isLeader,
                 term,
-                leading ? Optional.of(SELF) : Optional.empty(),
+                isLeader ? Optional.of(SELF) : Optional.empty(),
                 firstIndex,
                 Math.max(last, lastInheritedLogIndex),
                 last,
@@ -278,7 +278,7 @@ public final class SingleNodeRaft extends StubRaftNode {
             }
             synchronized (SingleNodeRaft.this) {
                 if (room.hasArray() && room.arrayOffset() == 0) {
-                    readBuffers.add(room.array());
+                    distinctReadBuffers.add(room.array());
                 }
             }
             ByteBuffer view = room.put(entry.payload()).slice(0, entry.payloadBytes());

@@ -33,13 +33,13 @@ final class StartupCatchUpTrackerTest {
     void freshReplicaQueriesTheLeadersCommitIndex() {
         tracker.whenCaughtUp(notifications::incrementAndGet);
         setStatus(0, 0);
-        assertThat(tracker.remainingWork())
+        assertThat(tracker.describeRemainingCatchUp())
                 .hasValueSatisfying(text -> assertThat(text).contains("has not reported"));
         assertThat(tracker.isFarBehind()).isFalse();
 
         response.complete(67_000L);
 
-        assertThat(tracker.remainingWork()).contains("applied 0 of 67000 entries");
+        assertThat(tracker.describeRemainingCatchUp()).contains("applied 0 of 67000 entries");
         assertThat(tracker.isFarBehind()).isTrue();
         setStatus(67_000, 66_500);
         assertThat(tracker.isCaughtUp()).isFalse();
@@ -59,7 +59,7 @@ final class StartupCatchUpTrackerTest {
         advanceTime(Duration.ofMinutes(1));
         response = CompletableFuture.completedFuture(60_000L);
         setStatus(50_000, 50_000);
-        assertThat(tracker.remainingWork()).contains("applied 50000 of 60000 entries");
+        assertThat(tracker.describeRemainingCatchUp()).contains("applied 50000 of 60000 entries");
 
         advanceTime(Duration.ofMillis(900));
         setStatus(60_000, 60_000);

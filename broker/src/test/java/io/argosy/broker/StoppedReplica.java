@@ -168,7 +168,8 @@ final class StoppedReplica implements AutoCloseable {
                     continue; // Nothing is stored for a queue that the consumer group has not started.
                 }
                 lines.add("progress " + name + " topic " + queue.topicId() + " queue " + queue.queueId() + " base "
-                        + queue.baseOffset() + " above " + queue.ackedAboveBase() + " in flight " + queue.inFlight()
+                        + queue.baseOffset() + " above " + queue.ackedCountAboveBaseOffset() + " in flight "
+                        + queue.inFlight()
                         + " lag "
                         + queue.lag() + " pulled " + queue.pullOffset());
             }

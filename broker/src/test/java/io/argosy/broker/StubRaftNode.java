@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 public abstract class StubRaftNode implements RaftNode {
 
     protected static final ReplicaId SELF = new ReplicaId(1);
-    protected static final UUID GROUP = new UUID(2, 2);
-    private static final UUID STORE = new UUID(1, 1);
+    protected static final UUID GROUP_UUID = new UUID(2, 2);
+    private static final UUID STORE_UUID = new UUID(1, 1);
 
     /** @param lastIndex of a log that is durable, committed and applied up to there */
     protected static RaftStatus status(
@@ -47,8 +47,8 @@ public abstract class StubRaftNode implements RaftNode {
             List<PeerStatus> peers) {
         return new RaftStatus(
                 SELF,
-                STORE,
-                Optional.of(membership.map(Membership::groupUuid).orElse(GROUP)),
+                STORE_UUID,
+                Optional.of(membership.map(Membership::groupUuid).orElse(GROUP_UUID)),
                 membership,
                 false,
                 leading ? RaftRole.LEADER : RaftRole.FOLLOWER,
@@ -86,7 +86,7 @@ public abstract class StubRaftNode implements RaftNode {
 
     @Override
     public CompletableFuture<UUID> bootstrap() {
-        return CompletableFuture.completedFuture(GROUP);
+        return CompletableFuture.completedFuture(GROUP_UUID);
     }
 
     @Override

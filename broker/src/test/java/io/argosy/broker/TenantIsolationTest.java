@@ -73,7 +73,7 @@ final class TenantIsolationTest {
     private static final int DELETE_TOPIC = 215;
     private static final int CONSUME_MESSAGE_DIRECTLY = 309;
 
-    private static final String BODY = "confidential";
+    private static final String CONFIDENTIAL_BODY = "confidential";
     private static final Map<String, String> TOPIC_FIELDS = Map.of("topic", "orders");
     private static final Map<String, String> KEY_QUERY = Map.of("topic", "orders", "key", "key");
     private static final Map<String, String> OFFSET_QUERY = Map.of("topic", "orders", "offset", "0");
@@ -122,20 +122,20 @@ final class TenantIsolationTest {
     }
 
     @Test
-    void softDeletedTopicKeepsItsPermissionsAndAPurgedTopicRequiresASuperuser() {
+    void topicPermissionsSurviveSoftDeletionButOnlySuperusersCanReadPurgedTopics() {
         assertThat(send(SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
         int topicId = delete("hr");
 
         assertThat(findMessage(TestUser.MANAGER, "hr")).singleElement().satisfies(found -> {
             assertThat(found.getLacks()).isEqualTo("subscribe topic:hr");
-            assertThat(found.getMessage().toStringUtf8()).doesNotContain(BODY);
+            assertThat(found.getMessage().toStringUtf8()).doesNotContain(CONFIDENTIAL_BODY);
         });
         assertThat(explainMessage(TestUser.MANAGER, "hr").getLacks()).isEqualTo("subscribe topic:hr");
         assertThat(explainMessage(TestUser.MANAGER, "hr").getMessage().toStringUtf8())
-                .doesNotContain(BODY);
+                .doesNotContain(CONFIDENTIAL_BODY);
         assertThat(findMessage(SUPERUSER, "hr").get(0).getMessage().toStringUtf8())
-                .contains(BODY);
-        awaitAudit(NoteKind.NOTE_KIND_READ, "SUPERUSER read messages topic:hr");
+                .contains(CONFIDENTIAL_BODY);
+        awaitAuditEvents(NoteKind.NOTE_KIND_READ, "SUPERUSER read messages topic:hr");
 
         var request = PurgeTopicRequest.newBuilder().setName("hr").setId(topicId);
         assertOk(server.adminChannel().purgeTopic(request.build()).getStatus());
@@ -143,11 +143,11 @@ final class TenantIsolationTest {
         assertThat(findMessage(TestUser.MANAGER, "hr")).isEmpty();
         assertThat(explainMessage(TestUser.MANAGER, "hr").getMessage().toStringUtf8())
                 .isEmpty();
-        assertThat(explainMessage(SUPERUSER, "hr").getMessage().toStringUtf8()).contains(BODY);
+        assertThat(explainMessage(SUPERUSER, "hr").getMessage().toStringUtf8()).contains(CONFIDENTIAL_BODY);
     }
 
     @Test
-    void replayedRouteSignatureCannotAuthorizeAdminRequestsThatAreDisabledForTheUser() throws Exception {
+    void replayedRouteQuerySignatureCannotAuthorizeAdminRequests() throws Exception {
         Map<String, String> lookup = signedFields(TestUser.MANAGER.name(), TOPIC_FIELDS);
 
         assertThat(call(GET_ROUTE_CODE, lookup)).contains("queueDatas");
@@ -156,21 +156,23 @@ final class TenantIsolationTest {
 
         assertThat(call(LIST_TOPICS, signedFields(SUPERUSER.name(), Map.of()))).contains("\"orders\"");
         assertOk(createTopic(TestUser.MANAGER, "created-over-grpc"));
-        awaitAudit(NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
+        awaitAuditEvents(NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
     }
 
     @Test
     void remotingSearchesAndTheirRejectionsAreAudited() throws Exception {
         String user = WITHOUT_RIGHTS.name();
 
-        assertThat(call(QUERY_MESSAGE, signedFields("searcher", KEY_QUERY))).contains(BODY);
-        assertThat(call(VIEW_MESSAGE, signedFields("viewer", OFFSET_QUERY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signedFields("searcher", KEY_QUERY))).contains(CONFIDENTIAL_BODY);
+        assertThat(call(VIEW_MESSAGE, signedFields("viewer", OFFSET_QUERY))).contains(CONFIDENTIAL_BODY);
         assertThat(call(QUERY_MESSAGE, signedFields(user, KEY_QUERY))).contains("lacks the permission");
         assertThat(call(CONSUME_MESSAGE_DIRECTLY, signedFields(user, Map.of("consumerGroup", "billing"))))
                 .contains("lacks the permission");
 
-        awaitAudit(NoteKind.NOTE_KIND_READ, "searcher read messages topic:orders", "viewer read messages topic:orders");
-        awaitAudit(NOTE_KIND_REFUSED, user + " find messages topic:orders", user + " redeliver messages group:billing");
+        awaitAuditEvents(
+                NoteKind.NOTE_KIND_READ, "searcher read messages topic:orders", "viewer read messages topic:orders");
+        awaitAuditEvents(
+                NOTE_KIND_REFUSED, user + " find messages topic:orders", user + " redeliver messages group:billing");
     }
 
     @Test
@@ -181,14 +183,14 @@ final class TenantIsolationTest {
         ofVersion493.put("_UNIQUE_KEY_QUERY", "false");
 
         assertThat(call(QUERY_MESSAGE, signedFields(SUPERUSER.name(), withFlag)))
-                .contains(BODY);
-        assertThat(call(QUERY_MESSAGE, ofVersion493)).contains(BODY);
+                .contains(CONFIDENTIAL_BODY);
+        assertThat(call(QUERY_MESSAGE, ofVersion493)).contains(CONFIDENTIAL_BODY);
         ofVersion493.put("maxNum", "1");
         assertThat(call(QUERY_MESSAGE, ofVersion493)).contains("with this secret");
     }
 
     @Test
-    void failedLoginIsAuditedAndBlocksFurtherLoginsOnItsConnectionUntilAnswered() throws Exception {
+    void failedLoginIsAuditedAndBrieflyBlocksLoginsOnTheSameConnection() throws Exception {
         Map<String, String> wrong = RemotingSocket.signedFields("viewer", "guessed", Map.of(), ByteString.EMPTY);
         Map<String, String> right = signedFields(SUPERUSER.name(), TOPIC_FIELDS);
         try (RemotingSocket socket =
@@ -208,19 +210,19 @@ final class TenantIsolationTest {
                         GET_ROUTE_CODE,
                         RemotingSocket.signedFields("searcher", "guessed", TOPIC_FIELDS, ByteString.EMPTY)))
                 .contains("with this secret");
-        awaitAudit(NoteKind.NOTE_KIND_LOGIN, " log in user:viewer", " log in user:searcher");
+        awaitAuditEvents(NoteKind.NOTE_KIND_LOGIN, " log in user:viewer", " log in user:searcher");
     }
 
     /** The first message uses up a quota of one byte per second for a minute. */
     @Test
     void remotingSearchesCountTowardTheQuotaOfTheirUserAlone() throws Exception {
-        assertThat(call(QUERY_MESSAGE, signedFields(WATCHER.name(), KEY_QUERY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signedFields(WATCHER.name(), KEY_QUERY))).contains(CONFIDENTIAL_BODY);
 
         assertThat(call(QUERY_MESSAGE, signedFields(WATCHER.name(), KEY_QUERY))).contains("quota bytes-out");
         assertThat(call(VIEW_MESSAGE, signedFields(WATCHER.name(), OFFSET_QUERY)))
                 .contains("quota bytes-out");
         assertThat(call(QUERY_MESSAGE, signedFields(SUPERUSER.name(), KEY_QUERY)))
-                .contains(BODY);
+                .contains(CONFIDENTIAL_BODY);
     }
 
     @Test
@@ -317,7 +319,7 @@ final class TenantIsolationTest {
     private Status send(TestUser who, String topic) {
         return client(who)
                 .sendMessage(
-                        sendRequest(textMessage(topic, propertiesWithId(topic).addKeys("key"), BODY)))
+                        sendRequest(textMessage(topic, propertiesWithId(topic).addKeys("key"), CONFIDENTIAL_BODY)))
                 .getStatus();
     }
 
@@ -360,12 +362,12 @@ final class TenantIsolationTest {
     private String call(int code, Map<String, String> fields) throws IOException {
         try (RemotingSocket socket =
                 new RemotingSocket(server.broker.clientAddress().toString())) {
-            RemotingSocket.Received response = socket.call(code, fields, "");
+            RemotingSocket.ReceivedFrame response = socket.call(code, fields, "");
             return response.remark() + response.bodyText();
         }
     }
 
-    private void awaitAudit(NoteKind kind, String... events) {
+    private void awaitAuditEvents(NoteKind kind, String... events) {
         ListChangesRequest request =
                 ListChangesRequest.newBuilder().addKinds(kind).setLimit(100).build();
         await().untilAsserted(() -> assertThat(

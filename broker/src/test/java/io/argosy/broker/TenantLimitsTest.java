@@ -34,7 +34,7 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
@@ -121,7 +121,7 @@ class TenantLimitsTest {
                 .next();
     }
 
-    private static String pullFirst(RemotingSocket client, String topic) throws IOException {
+    private static String pullFirstMessage(RemotingSocket client, String topic) throws IOException {
         return client.call(
                         PULL_CODE, Map.of("consumerGroup", "g", "topic", topic, "queueId", "0", "queueOffset", "0"), "")
                 .body()
@@ -134,7 +134,7 @@ class TenantLimitsTest {
         try (RemotingSocket client = connect(WITHOUT_RIGHTS)) {
             for (Map<String, String> fields : List.of(
                     sendRequestFields("orders", "sysFlag", "1"), sendRequestFields("orders", "batch", "true"))) {
-                Received rejection = client.call(SEND_CODE, fields, "malformed");
+                ReceivedFrame rejection = client.call(SEND_CODE, fields, "malformed");
 
                 assertThat(rejection.code()).isEqualTo(NO_PERMISSION);
                 assertThat(rejection.remark()).contains("lacks the permission to publish");
@@ -143,13 +143,14 @@ class TenantLimitsTest {
     }
 
     @Test
-    void replyNeedsTheAddressFromItsRequestAndIsChargedLikeASend() throws Exception {
+    void replyMessageRequiresAValidReplyAddressAndCountsTowardTheSendQuota() throws Exception {
         try (RemotingSocket requester = connect(SUPERUSER);
                 RemotingSocket replier = connect(THROTTLED_USER)) {
             requester.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
             requester.call(SEND_CODE, sendRequestFields("questions", "properties", request), "why");
-            Matcher address = Pattern.compile("REPLY_TO_CLIENT\1([^\2]+)").matcher(pullFirst(requester, "questions"));
+            Matcher address =
+                    Pattern.compile("REPLY_TO_CLIENT\1([^\2]+)").matcher(pullFirstMessage(requester, "questions"));
             assertThat(address.find()).isTrue();
             Map<String, String> reply = Map.of("properties", request.replace("host@7", address.group(1)));
             Map<String, String> forged =
@@ -203,7 +204,7 @@ class TenantLimitsTest {
                             .remark())
                     .isEmpty();
 
-            String pulled = pullFirst(client, "wide");
+            String pulled = pullFirstMessage(client, "wide");
             sent.forEach((name, value) -> assertThat(pulled).contains(name + '\1' + value + '\2'));
             PullMessageRequest.Builder pull = PullMessageRequest.newBuilder().setBatchSize(1);
             pull.getGroupBuilder().setName("g");

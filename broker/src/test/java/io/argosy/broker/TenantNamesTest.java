@@ -68,7 +68,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TenantNamesTest {
 
     /** May manage, publish and subscribe in the namespace shop. */
-    private static final TestUser SHOP = TestUser.MANAGER;
+    private static final TestUser SHOP_USER = TestUser.MANAGER;
     /** May manage the namespace shop, and describe the cluster. */
     private static final TestUser SHOP_OPERATOR = TestUser.WATCHER;
     /** A user of bank that sends to a topic of shop. */
@@ -126,7 +126,7 @@ final class TenantNamesTest {
                         DeleteGroupRequest.newBuilder().setName("bank%former").build())
                 .getStatus()));
 
-        announceProducer("shop%orders");
+        sendProducerTelemetrySettings("shop%orders");
         joinConsumerGroup("bank", "bank-host", "bank%ledger", "shop%orders");
         joinConsumerGroup(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
         joinConsumerGroup(TestUser.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
@@ -194,7 +194,7 @@ final class TenantNamesTest {
 
     @Test
     @LongRun
-    void noResponseLeaksTheConsumerGroupThatFillsReservedSpace() throws Exception {
+    void reservedSpaceErrorsDoNotLeakAnotherTenantsConsumerGroup() throws Exception {
         var request = SeekGroupRequest.newBuilder()
                 .setGroup("shop%app")
                 .setTopic("shop%orders")
@@ -216,7 +216,7 @@ final class TenantNamesTest {
     @LongRun
     void noResponseLeaksTheTopicThatBlocksLogTrimming() throws Exception {
         for (int i = 0; i < 80; i++) {
-            assertThat(sendLarge("bank%payments").code()).isZero();
+            assertThat(sendLargeMessage("bank%payments").code()).isZero();
         }
         setRejectWhenFull("bank%payments");
         // The backlog of 20 MiB is more than a broker with this limit saves outside the log.
@@ -256,8 +256,8 @@ final class TenantNamesTest {
                 CallSweep.IS_READ_RPC.or(CallSweep.IS_DELETE_RPC).negate(),
                 CallSweep.IS_DELETE_RPC,
                 call -> call.contains("/List"))) {
-            all.addAll(runCallsAsUser(server.broker.clientAddress(), SHOP, calls));
-            all.addAll(runCallsAsUser(server.namesrv.clientAddress(), SHOP, calls));
+            all.addAll(runCallsAsUser(server.broker.clientAddress(), SHOP_USER, calls));
+            all.addAll(runCallsAsUser(server.namesrv.clientAddress(), SHOP_USER, calls));
         }
         return all;
     }
@@ -289,7 +289,7 @@ final class TenantNamesTest {
     private ClusterSettings settings() {
         List<User.Builder> users = List.of(
                 User.newBuilder().setName(TestUser.SUPERUSER.name()).setSuperuser(true),
-                User.newBuilder().setName(SHOP.name()).setTopics(1),
+                User.newBuilder().setName(SHOP_USER.name()).setTopics(1),
                 User.newBuilder().setName(SHOP_OPERATOR.name()),
                 User.newBuilder().setName(TestUser.READER.name()),
                 User.newBuilder().setName(BANK_PRODUCER.name()),
@@ -298,11 +298,11 @@ final class TenantNamesTest {
                 .addAllNamespaces(List.of("bank", "shop"))
                 .putNamespaceReserves("shop", 2 << 20);
         Stream.of(
-                        SHOP + " MANAGE topic:shop%*",
-                        SHOP + " MANAGE group:shop%*",
-                        SHOP + " PUBLISH topic:shop%*",
-                        SHOP + " SUBSCRIBE topic:shop%*",
-                        SHOP + " SUBSCRIBE group:shop%*",
+                        SHOP_USER + " MANAGE topic:shop%*",
+                        SHOP_USER + " MANAGE group:shop%*",
+                        SHOP_USER + " PUBLISH topic:shop%*",
+                        SHOP_USER + " SUBSCRIBE topic:shop%*",
+                        SHOP_USER + " SUBSCRIBE group:shop%*",
                         SHOP_OPERATOR + " MANAGE topic:shop%*",
                         SHOP_OPERATOR + " MANAGE group:shop%*",
                         SHOP_OPERATOR + " DESCRIBE cluster",
@@ -350,7 +350,7 @@ final class TenantNamesTest {
     }
 
     private static Target targetWithIdsOf(Target ids, String topic, String group) {
-        return new Target(topic, group, ids.topicId(), ids.handle(), ids.messageId(), ids.offsetId());
+        return new Target(topic, group, ids.topicId(), ids.receiptHandle(), ids.messageId(), ids.offsetMessageId());
     }
 
     private void commitOffset(String group, String topic) {
@@ -377,7 +377,7 @@ final class TenantNamesTest {
                         () -> assertOk(server.adminChannel().buryMessage(first).getStatus()));
     }
 
-    private void announceProducer(String topic) {
+    private void sendProducerTelemetrySettings(String topic) {
         TelemetryCommand.Builder command = TelemetryCommand.newBuilder();
         command.getSettingsBuilder()
                 .setClientType(ClientType.PRODUCER)
@@ -416,12 +416,12 @@ final class TenantNamesTest {
         assertOk(server.adminChannel().alterTopic(request.build()).getStatus());
     }
 
-    private RemotingSocket.Received sendLarge(String topic) throws IOException {
+    private RemotingSocket.ReceivedFrame sendLargeMessage(String topic) throws IOException {
         return rootUserSocket.call(
                 RemotingSocket.SEND_CODE, RemotingSocket.sendRequestFields(topic), "x".repeat(256 << 10));
     }
 
     private void sendUntilError(String topic, String error) {
-        await().untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
+        await().untilAsserted(() -> assertThat(sendLargeMessage(topic).remark()).contains(error));
     }
 }

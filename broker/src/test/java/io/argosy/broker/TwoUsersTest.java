@@ -88,7 +88,7 @@ class TwoUsersTest {
     private static final String NEIGHBOUR_USER = "neighbour";
 
     /** It may send to the shop's topic, and not read it. */
-    private static final String PARTNER = "partner";
+    private static final String SEND_ONLY_USER = "partner";
 
     /** It manages a consumer group that reads the shop's topic, and may not send to that topic. */
     private static final String READER = "reader";
@@ -103,7 +103,7 @@ class TwoUsersTest {
     private static final String PRODUCER = "producer@1";
 
     /** Name servers serve these RPCs themselves, and keep no state for them. */
-    private static final Set<String> STATELESS_CALLS = Set.of(
+    private static final Set<String> STATELESS_NAME_SERVER_RPCS = Set.of(
             "apache.rocketmq.v2.MessagingService/Telemetry",
             "apache.rocketmq.v2.MessagingService/Heartbeat",
             "apache.rocketmq.v2.MessagingService/NotifyClientTermination");
@@ -125,14 +125,14 @@ class TwoUsersTest {
     @BeforeEach
     void start() throws Exception {
         cluster = LocalCluster.start(directory, 1);
-        List<User.Builder> users = Stream.of("admin", SHOP_USER, NEIGHBOUR_USER, PARTNER, READER)
+        List<User.Builder> users = Stream.of("admin", SHOP_USER, NEIGHBOUR_USER, SEND_ONLY_USER, READER)
                 .map(name -> User.newBuilder().setName(name).setSuperuser(name.equals("admin")))
                 .toList();
         ClusterSettings.Builder settings =
                 AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
         grantPublishAndSubscribe(settings, SHOP_USER, "orders", "billing");
         grantPublishAndSubscribe(settings, NEIGHBOUR_USER, "own", "own");
-        settings.addGrants(grant(PARTNER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
+        settings.addGrants(grant(SEND_ONLY_USER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_MANAGE, "group:readers"));
@@ -281,7 +281,8 @@ class TwoUsersTest {
                 TelemetrySession.openSession(broker, SHOP_USER, PRODUCER, producerSettings(TOPIC)));
         List<TelemetrySession> ofPartner = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            ofPartner.add(TelemetrySession.openSession(broker, PARTNER, "partner@" + i, producerSettings(TOPIC)));
+            ofPartner.add(
+                    TelemetrySession.openSession(broker, SEND_ONLY_USER, "partner@" + i, producerSettings(TOPIC)));
         }
         List<String> held = List.of(receive(WORKER), receive(CLOSING_CLIENT));
         assertThat(held).containsExactlyInAnyOrder("first", "second");
@@ -319,14 +320,14 @@ class TwoUsersTest {
     /** Message IDs reveal the producer ID, and those of RocketMQ gRPC clients are predictable. */
     @Test
     void secondUserOnTheSameTopicCannotSuppressMessages() throws Exception {
-        send(PARTNER, "of partner", "id-of-next", MessageType.NORMAL);
+        send(SEND_ONLY_USER, "of partner", "id-of-next", MessageType.NORMAL);
         send(SHOP_USER, "of shop", "id-of-next", MessageType.NORMAL);
         assertThat(List.of(receive(WORKER), receive(CLOSING_CLIENT)))
                 .containsExactlyInAnyOrder("of partner", "of shop");
 
         assertThat(produce(SHOP_USER, 7, 1)).isEqualTo("LET IN");
-        assertThat(produce(PARTNER, 7, Long.MAX_VALUE)).isEqualTo("FORBIDDEN");
-        assertThat(produce(PARTNER, 8, 1)).isEqualTo("LET IN");
+        assertThat(produce(SEND_ONLY_USER, 7, Long.MAX_VALUE)).isEqualTo("FORBIDDEN");
+        assertThat(produce(SEND_ONLY_USER, 8, 1)).isEqualTo("LET IN");
         assertThat(produce(SHOP_USER, 7, 2)).isEqualTo("LET IN");
     }
 
@@ -395,7 +396,7 @@ class TwoUsersTest {
                     String forOwn = RPCS_WITH_TOPIC_IN_HANDLE.contains(name) ? "FORBIDDEN" : "LET IN";
                     checkCallOutcome(
                             forOwn, broker, method, requestForNeighbourResources(row.request()), headers, wrong);
-                    String ifServed = isForAll || STATELESS_CALLS.contains(name) ? "LET IN" : "FORBIDDEN";
+                    String ifServed = isForAll || STATELESS_NAME_SERVER_RPCS.contains(name) ? "LET IN" : "FORBIDDEN";
                     checkCallOutcome(
                             isBrokers ? "UNIMPLEMENTED" : ifServed, nameServer, method, row.request(), headers, wrong);
                 }

@@ -156,16 +156,16 @@ public final class Catchup implements Callable<Integer> {
         int wiped = cluster.leader().orElseThrow() % REPLICAS + 1;
         runStep(cluster, "replica " + wiped + " is killed, wiped and restarted as a non-member", () -> {
             cluster.kill(wiped);
-            cluster.wipe(wiped);
+            cluster.wipeData(wiped);
             cluster.restart(wiped);
             if (!cluster.readLog(wiped).contains("store is empty and belongs to no group")) {
                 throw new IllegalStateException("replica " + wiped + " does not report that it is not a member");
             }
         });
-        runStep(cluster, "replica 4 replaces it", () -> cluster.replace(wiped, 4));
+        runStep(cluster, "replica 4 replaces it", () -> cluster.replaceReplica(wiped, 4));
         runStep(cluster, "it becomes the leader, which requires a complete log", () -> transferLeadership(cluster, 4));
-        runStep(cluster, "replica 5 is added", () -> cluster.add(5));
-        runStep(cluster, "replica 6 is added", () -> cluster.add(6));
+        runStep(cluster, "replica 5 is added", () -> cluster.addReplica(5));
+        runStep(cluster, "replica 6 is added", () -> cluster.addReplica(6));
         int leader = wiped % REPLICAS + 1;
         runStep(cluster, "replica " + leader + " is the leader again", () -> transferLeadership(cluster, leader));
         runStep(cluster, "the leader, replica " + leader + ", is removed", () -> removeReplica(cluster, leader));
@@ -184,7 +184,7 @@ public final class Catchup implements Callable<Integer> {
 
     /** Removes a replica and deletes its data directory, which is as large as the log. */
     private static void removeReplica(ProcessCluster cluster, int replica) {
-        cluster.remove(replica);
+        cluster.removeReplica(replica);
         RunDirectoryCleaner.delete(cluster.replicaDirectory(replica));
     }
 

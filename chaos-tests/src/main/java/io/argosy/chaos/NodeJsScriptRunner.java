@@ -21,12 +21,12 @@ public final class NodeJsScriptRunner {
 
     /** Returns whether {@code home} is a source checkout, and Node.js and npm are installed. */
     public static boolean canRun(Path home) {
-        return Files.isDirectory(scripts(home))
+        return Files.isDirectory(scriptsDirectory(home))
                 && commandSucceeds("node", "--version")
                 && commandSucceeds("npm", "--version");
     }
 
-    private static Path scripts(Path home) {
+    private static Path scriptsDirectory(Path home) {
         return home.resolve("chaos-tests/src/main/node").toAbsolutePath();
     }
 
@@ -45,7 +45,7 @@ public final class NodeJsScriptRunner {
     public static Optional<NodeJsScriptRunner> findInstalled(Path home) {
         Path project = home.resolve("target/tools/node-client").toAbsolutePath();
         return Files.exists(project.resolve("installed")) && canRun(home)
-                ? Optional.of(new NodeJsScriptRunner(scripts(home), project))
+                ? Optional.of(new NodeJsScriptRunner(scriptsDirectory(home), project))
                 : Optional.empty();
     }
 

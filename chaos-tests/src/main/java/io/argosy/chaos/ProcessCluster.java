@@ -45,30 +45,31 @@ public class ProcessCluster implements AutoCloseable {
     /** The timeout for adding a replica, which must copy the whole log. */
     private static final long CATCH_UP_SECONDS_MAX = 1800;
 
-    private final Path home;
+    private final Path argosyHome;
     private final Path directory;
     private final int basePort;
-    private final int nodes;
+    private final int replicaCount;
     private final Map<String, String> environment;
     private final HttpClient http = HttpClient.newHttpClient();
 
     /**
-     * @param home the source checkout or an unpacked distribution
+     * @param argosyHome the source checkout or an unpacked distribution
      * @param directory the directory for the cluster's data, logs and PID files
      * @param basePort the first port, or 0 for the default ports
      * @param environment the {@code ARGOSY_...} environment variables for all processes
      */
-    public ProcessCluster(Path home, Path directory, int basePort, int nodes, Map<String, String> environment) {
-        this.home = home;
+    public ProcessCluster(
+            Path argosyHome, Path directory, int basePort, int replicaCount, Map<String, String> environment) {
+        this.argosyHome = argosyHome;
         this.directory = directory;
         this.basePort = basePort;
-        this.nodes = nodes;
+        this.replicaCount = replicaCount;
         this.environment = new HashMap<>(environment);
     }
 
     /** Returns a handle to the same cluster that starts processes with different environment variables. */
     public ProcessCluster withEnvironment(Map<String, String> otherEnvironment) {
-        return new ProcessCluster(home, directory, basePort, nodes, otherEnvironment);
+        return new ProcessCluster(argosyHome, directory, basePort, replicaCount, otherEnvironment);
     }
 
     /**
@@ -76,13 +77,14 @@ public class ProcessCluster implements AutoCloseable {
      * subdirectory of this cluster's directory and the ports after this cluster's ports.
      */
     public ProcessCluster additionalGroup(String name) {
-        return new ProcessCluster(home, directory.resolve(name), replicaPort(nodes), nodes, environment);
+        return new ProcessCluster(
+                argosyHome, directory.resolve(name), replicaPort(replicaCount), replicaCount, environment);
     }
 
     /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
     private Path scriptsDirectory() {
-        Path inSources = home.resolve("scripts");
-        return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
+        Path inSources = argosyHome.resolve("scripts");
+        return Files.isDirectory(inSources) ? inSources : argosyHome.resolve("bin");
     }
 
     public Path directory() {
@@ -93,8 +95,8 @@ public class ProcessCluster implements AutoCloseable {
         return directory.resolve("broker-" + replica);
     }
 
-    public int nodes() {
-        return nodes;
+    public int replicaCount() {
+        return replicaCount;
     }
 
     /** Returns the address of the name server, to which clients connect. */
@@ -119,7 +121,7 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     public void start() {
-        runScript("start", "--nodes", Integer.toString(nodes));
+        runScript("start", "--nodes", Integer.toString(replicaCount));
     }
 
     public void stop() {
@@ -127,27 +129,27 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     /** Deletes the data of a stopped cluster. */
-    public void wipe() {
+    public void wipeData() {
         runScript("wipe");
     }
 
     /** Deletes the data of a stopped replica. */
-    public void wipe(int replica) {
+    public void wipeData(int replica) {
         runScript("wipe", Integer.toString(replica));
     }
 
     /** Starts a new replica and makes it a voter of the Raft group. */
-    public void add(int replica) {
+    public void addReplica(int replica) {
         runScript("add", Integer.toString(replica));
     }
 
     /** Removes a replica from the Raft group and stops it. */
-    public void remove(int replica) {
+    public void removeReplica(int replica) {
         runScript("remove", Integer.toString(replica));
     }
 
     /** Replaces a replica, which may be down, with a new replica. */
-    public void replace(int replica, int with) {
+    public void replaceReplica(int replica, int with) {
         runScript("replace", Integer.toString(replica), Integer.toString(with));
     }
 

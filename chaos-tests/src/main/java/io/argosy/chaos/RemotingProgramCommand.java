@@ -25,7 +25,7 @@ public final class RemotingProgramCommand {
      * @param home the source checkout
      * @param directory the directory for the client's own files
      */
-    public static ProcessBuilder of(Path home, Path directory, String endpoints, String... jvmOptions) {
+    public static ProcessBuilder processBuilder(Path home, Path directory, String endpoints, String... jvmOptions) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",

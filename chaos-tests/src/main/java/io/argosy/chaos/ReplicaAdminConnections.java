@@ -30,7 +30,7 @@ public final class ReplicaAdminConnections implements AutoCloseable {
     private final Map<Integer, ManagedChannel> channels = new HashMap<>();
 
     void connect(ProcessCluster cluster) {
-        for (int replica = 1; replica <= cluster.nodes(); replica++) {
+        for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
             connect(cluster, replica);
         }
     }

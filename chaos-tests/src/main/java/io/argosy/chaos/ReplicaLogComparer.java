@@ -61,7 +61,9 @@ public final class ReplicaLogComparer {
      */
     static String compare(ProcessCluster cluster) {
         return compare(
-                cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
+                cluster,
+                IntStream.rangeClosed(1, cluster.replicaCount()).boxed().toList(),
+                0);
     }
 
     /**

@@ -16,7 +16,7 @@ import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v1.FetchResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.wire.StalledStreams;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.CallOptions;
@@ -65,7 +65,7 @@ class AbusiveClientsIT {
     private static final int UNREAD_FETCHES = 300;
 
     /** More than the socket buffers of both sides can hold. */
-    private static final long UNREAD_REQUEST_BYTES_MAX = 128L * MIB;
+    private static final long BYTES_SENT_WITHOUT_READING_MAX = 128L * MIB;
 
     private static final int UNKNOWN_REQUEST_CODE = 9999;
 
@@ -129,11 +129,11 @@ class AbusiveClientsIT {
 
             // The tenant's connections stay open, so the later steps find their memory in use.
             Future<Integer> stalling = threads.submit(() -> stallAnonymousStreams(over));
-            Future<Long> unreadRequests = threads.submit(this::sendWithoutReading);
+            Future<Long> unreadRequests = threads.submit(this::sendWithoutReadingResponses);
             await().atMost(TIMEOUT).until(() -> stalledStreams.get() >= STALLED_STREAMS || stalling.isDone());
-            leaveFetchesUnread(); // Before the groups use up the session memory that the streams need.
+            fetchWithoutReadingResponses(); // Before the groups use up the session memory that the streams need.
             registerGroupsWithLargeFilters();
-            sendExpandingFrames();
+            sendZipBombsAndHugeBatches();
             try (RemotingSocket consumer = new RemotingSocket(cluster.replicaPort(leader), "shop", shopUserSecret)) {
                 String heartbeat = "{\"clientID\":\"shop\",\"producerDataSet\":[{\"groupName\":\"p\"}]}";
                 assertThat(consumer.call(HEARTBEAT_CODE, Map.of(), heartbeat).remark())
@@ -181,7 +181,7 @@ class AbusiveClientsIT {
     private int stallAnonymousStreams(AtomicBoolean over) throws Exception {
         Responses waves = new Responses();
         try (StalledStreams stalled = new StalledStreams(cluster.replicaPort(leader))) {
-            stalled.acceptResponses();
+            stalled.openResponseFlowControlWindow();
             while (!over.get()) {
                 waves.add(() -> openStalledStreams(stalled));
             }
@@ -203,11 +203,11 @@ class AbusiveClientsIT {
     }
 
     /** Sends anonymous requests and reads no response. Returns the bytes that the broker took before it disconnected. */
-    private long sendWithoutReading() throws IOException {
+    private long sendWithoutReadingResponses() throws IOException {
         ByteString body = ByteString.copyFrom(new byte[256]);
         long sentBytes = 0;
         try (RemotingSocket connection = new RemotingSocket(cluster.replicaPort(leader), "", "")) {
-            while (sentBytes < UNREAD_REQUEST_BYTES_MAX) {
+            while (sentBytes < BYTES_SENT_WITHOUT_READING_MAX) {
                 connection.send(UNKNOWN_REQUEST_CODE, Map.of(), body);
                 sentBytes += body.size();
             }
@@ -239,8 +239,8 @@ class AbusiveClientsIT {
     }
 
     /** Without a share, these responses would take 1.2 GB. */
-    private void leaveFetchesUnread() throws Exception {
-        Received sent =
+    private void fetchWithoutReadingResponses() throws Exception {
+        ReceivedFrame sent =
                 tenantSocket().call(SEND_CODE, sendRequestFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]));
         assertThat(sent.remark()).isEmpty();
         // A fixed window, because gRPC would otherwise enlarge it until it has buffered whole responses.
@@ -261,7 +261,7 @@ class AbusiveClientsIT {
         });
     }
 
-    private void sendExpandingFrames() throws Exception {
+    private void sendZipBombsAndHugeBatches() throws Exception {
         ByteString inflating = RemotingSocket.compressedZeros(16 * MIB);
         ByteString batch = RemotingSocket.batchOf(200_000);
         RemotingSocket tenant = tenantSocket();
@@ -288,7 +288,7 @@ class AbusiveClientsIT {
         assertThat(unreadBytes).isBetween(12L * MIB, 32L * MIB);
     }
 
-    private static Responses repeat(int times, Callable<Received> request) throws Exception {
+    private static Responses repeat(int times, Callable<ReceivedFrame> request) throws Exception {
         Responses responses = new Responses();
         for (int i = 0; i < times; i++) {
             responses.add(() -> request.call().code());
@@ -300,7 +300,7 @@ class AbusiveClientsIT {
     private RemotingSocket tenantSocket() throws IOException {
         RemotingSocket connection = new RemotingSocket(cluster.replicaPort(leader), "tenant", tenantSecret);
         closeables.add(connection);
-        Received response = connection.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"c\"}");
+        ReceivedFrame response = connection.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"c\"}");
         assertThat(response.remark()).isEmpty();
         return connection;
     }

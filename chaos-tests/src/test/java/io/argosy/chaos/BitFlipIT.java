@@ -38,13 +38,13 @@ class BitFlipIT {
 
     private static final String TOPIC = "rotting";
     private static final int MESSAGES = 1500;
-    private static final String FILLER = "-" + "x".repeat(4000);
+    private static final String BODY_PADDING = "-" + "x".repeat(4000);
 
     /** After a segment's header, within its first entries. */
     private static final long BIT_FLIP_POSITION = 20_000;
 
     private static TestCluster cluster;
-    private int victim;
+    private int victimReplicaId;
 
     @BeforeAll
     static void startAndFill() {
@@ -54,7 +54,7 @@ class BitFlipIT {
                 Producer producer = client.producer().batch(128 << 10, 100).build()) {
             List<CompletableFuture<?>> sends = new ArrayList<>();
             for (int i = 0; i < MESSAGES; i++) {
-                sends.add(producer.sendAsync(Message.builder(TOPIC, (i + FILLER).getBytes(StandardCharsets.UTF_8))
+                sends.add(producer.sendAsync(Message.builder(TOPIC, (i + BODY_PADDING).getBytes(StandardCharsets.UTF_8))
                         .queueIndex(0)
                         .build()));
             }
@@ -64,7 +64,7 @@ class BitFlipIT {
 
     @BeforeEach
     void chooseAFollower() {
-        victim = cluster.awaitLeader() % 3 + 1;
+        victimReplicaId = cluster.awaitLeader() % 3 + 1;
     }
 
     @AfterAll
@@ -87,9 +87,9 @@ class BitFlipIT {
             flipByte(sealed.get(0), Files.size(sealed.get(0)) / 2);
             corruptFirstMessageBody(sealed.get(sealed.size() - 1));
             flipByte(files(".index").get(1), 50);
-            flipByte(cluster.replicaDirectory(victim).resolve("hardstate"), 9);
-            flipByte(cluster.replicaDirectory(victim).resolve("tailmark"), 9);
-            flipByte(cluster.replicaDirectory(victim).resolve("membership"), 9);
+            flipByte(cluster.replicaDirectory(victimReplicaId).resolve("hardstate"), 9);
+            flipByte(cluster.replicaDirectory(victimReplicaId).resolve("tailmark"), 9);
+            flipByte(cluster.replicaDirectory(victimReplicaId).resolve("membership"), 9);
 
             assertThat(scrubAndAssertRepaired()).isGreaterThanOrEqualTo(before + 2);
             awaitHealthy();
@@ -100,7 +100,7 @@ class BitFlipIT {
 
     @Test
     void corruptionOnTheLeaderIsNeverServed() throws Exception {
-        victim = cluster.awaitLeader();
+        victimReplicaId = cluster.awaitLeader();
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> sealed = files(".log");
             sealed.remove(sealed.size() - 1);
@@ -119,7 +119,7 @@ class BitFlipIT {
 
     @Test
     void corruptionInActiveFilesIsRepairedByTheNextStart() throws Exception {
-        Path directory = cluster.replicaDirectory(victim);
+        Path directory = cluster.replicaDirectory(victimReplicaId);
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> log = files(".log");
             flipByte(log.get(log.size() - 1), BIT_FLIP_POSITION);
@@ -134,7 +134,7 @@ class BitFlipIT {
 
             // The scrub wrote the identity again; RocksDB reads these files of its own at a start only.
             stopVictim();
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
             assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
@@ -142,7 +142,7 @@ class BitFlipIT {
 
     @Test
     void stoppedCorruptReplicaIsRepairedOrGivesRecoveryAdvice() throws Exception {
-        Path directory = cluster.replicaDirectory(victim);
+        Path directory = cluster.replicaDirectory(victimReplicaId);
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             stopVictim();
             flipByte(files(".log").get(0), BIT_FLIP_POSITION);
@@ -150,24 +150,24 @@ class BitFlipIT {
             flipByte(directory.resolve("tailmark"), 9);
             flipByte(directory.resolve("membership"), 9);
             Files.writeString(directory.resolve("LOCK"), "?");
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
 
             stopVictim();
             List<Path> log = files(".log");
             flipByte(log.get(log.size() - 1), BIT_FLIP_POSITION);
             flipByte(directory.resolve("hardstate"), 9);
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
 
             stopVictim();
             flipByte(directory.resolve("identity"), 9);
-            ScriptResult rejected = cluster.scriptResult("restart", Integer.toString(victim));
+            ScriptResult rejected = cluster.scriptResult("restart", Integer.toString(victimReplicaId));
             assertThat(rejected.exitCode()).isNotZero();
             assertThat(rejected.output())
                     .contains(directory.resolve("identity")
                             + " is corrupt: the identity of the store is unknown. Restore the"
                             + " file, or remove the replica from its group and add it again empty.");
             flipByte(directory.resolve("identity"), 9);
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
 
             assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
@@ -177,11 +177,11 @@ class BitFlipIT {
     @Test
     void tornLastWriteIsTruncatedOnStartup() throws Exception {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
-            cluster.kill(victim);
+            cluster.kill(victimReplicaId);
             List<Path> log = files(".log");
             appendTornWrite(log.get(log.size() - 1));
 
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
 
             assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
@@ -193,21 +193,21 @@ class BitFlipIT {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             // An orderly stop leaves tables.
             stopVictim();
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
             flipByte(findStateFile("\\d+\\.sst"), 9);
-            cluster.cliResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
+            cluster.cliResult("raft", "scrub", "--replica", Integer.toString(victimReplicaId), "--rate", "1000");
             await().until(this::victimIsDown);
-            cluster.restart(victim);
+            cluster.restart(victimReplicaId);
 
             stopVictim();
             flipByte(findStateFile("OPTIONS-\\d+"), 9);
             flipByte(findStateFile("IDENTITY"), 9);
             flipByte(findStateFile("\\d+\\.sst"), 9);
-            int logLength = cluster.readLog(victim).length();
+            int logLength = cluster.readLog(victimReplicaId).length();
             BooleanSupplier rebuilt =
-                    () -> cluster.readLog(victim).indexOf("its files were moved aside", logLength) >= 0;
+                    () -> cluster.readLog(victimReplicaId).indexOf("its files were moved aside", logLength) >= 0;
             // Unless opening the store reads that block, the scrub after the start finds it and stops the replica.
-            cluster.scriptResult("restart", Integer.toString(victim));
+            cluster.scriptResult("restart", Integer.toString(victimReplicaId));
             await().until(() -> rebuilt.getAsBoolean() || victimIsDown());
             cluster.start();
             assertThat(rebuilt.getAsBoolean()).as("the state was rebuilt").isTrue();
@@ -218,7 +218,7 @@ class BitFlipIT {
     }
 
     private boolean victimIsDown() {
-        return cluster.scriptResult("status").output().contains("broker-" + victim + ": down");
+        return cluster.scriptResult("status").output().contains("broker-" + victimReplicaId + ": down");
     }
 
     /** A fixed position can be in the padding between two records, which holds no data and has no checksum. */
@@ -241,7 +241,7 @@ class BitFlipIT {
 
     /** Of the victim's log, the oldest first. */
     private List<Path> files(String suffix) throws IOException {
-        try (Stream<Path> files = Files.list(cluster.replicaDirectory(victim))) {
+        try (Stream<Path> files = Files.list(cluster.replicaDirectory(victimReplicaId))) {
             return new ArrayList<>(files.filter(file -> file.toString().endsWith(suffix))
                     .sorted()
                     .toList());
@@ -249,7 +249,8 @@ class BitFlipIT {
     }
 
     private Path findStateFile(String name) throws IOException {
-        try (Stream<Path> files = Files.list(cluster.replicaDirectory(victim).resolve("state"))) {
+        try (Stream<Path> files =
+                Files.list(cluster.replicaDirectory(victimReplicaId).resolve("state"))) {
             return files.filter(file -> file.getFileName().toString().matches(name))
                     .max(Path::compareTo)
                     .orElseThrow();
@@ -258,7 +259,7 @@ class BitFlipIT {
 
     private JsonNode scrub() throws IOException {
         ScriptResult scrub = cluster.cliResult(
-                "raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000", "-o", "json");
+                "raft", "scrub", "--replica", Integer.toString(victimReplicaId), "--rate", "1000", "-o", "json");
         assertThat(scrub.exitCode()).as(scrub.output()).isZero();
         // Progress lines precede the JSON.
         String json = scrub.output().substring(scrub.output().indexOf('{'));
@@ -274,7 +275,7 @@ class BitFlipIT {
     }
 
     private void stopVictim() {
-        cluster.runScript("stop", Integer.toString(victim));
+        cluster.runScript("stop", Integer.toString(victimReplicaId));
     }
 
     private void awaitHealthy() {
@@ -288,16 +289,16 @@ class BitFlipIT {
     private void assertVictimServesAllMessages() {
         // The transfer is rejected if the victim is already the leader.
         ScriptResult transfer =
-                cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victim));
-        assertThat(cluster.leader()).as(transfer.output()).hasValue(victim);
+                cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victimReplicaId));
+        assertThat(cluster.leader()).as(transfer.output()).hasValue(victimReplicaId);
         assertThat(servedMessageCount()).isEqualTo(MESSAGES);
     }
 
     /** How many messages the victim serves, each of which must be as it was sent. */
     private int servedMessageCount() {
-        List<String> bodies = cluster.storedBodies(victim, TOPIC);
+        List<String> bodies = cluster.storedBodies(victimReplicaId, TOPIC);
         for (int i = 0; i < bodies.size(); i++) {
-            assertThat(bodies.get(i)).isEqualTo(i + FILLER);
+            assertThat(bodies.get(i)).isEqualTo(i + BODY_PADDING);
         }
         return bodies.size();
     }

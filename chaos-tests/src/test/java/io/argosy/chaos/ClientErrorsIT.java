@@ -70,7 +70,7 @@ class ClientErrorsIT {
             new Case("Send without the publish permission", "reader", SECRET, "send", "foreign");
 
     /** These producers use up their user's connection quota at each replica. */
-    private static final List<Producer> connectionHolders = new ArrayList<>();
+    private static final List<Producer> producersExhaustingConnectionQuota = new ArrayList<>();
 
     @BeforeAll
     static void enableAccessControl(TestCluster shared, @TempDir Path directory) throws Exception {
@@ -87,15 +87,16 @@ class ClientErrorsIT {
         cluster.runCli("user", "alter", "narrow", "--connections", "1");
         cluster.runCli("acl", "grant", "narrow", "publish", "topic:" + TOPIC);
         cluster.runCli("cluster", "access", "on", "--yes");
-        for (int replica = 1; replica <= cluster.nodes(); replica++) {
+        for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
             holdConnectionTo(replica);
         }
     }
 
     private static void holdConnectionTo(int replica) throws ClientException {
         try {
-            connectionHolders.add(TestCluster.grpcClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
-                    .producer(TOPIC));
+            producersExhaustingConnectionQuota.add(
+                    TestCluster.grpcClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
+                            .producer(TOPIC));
         } catch (IllegalStateException heldAlready) {
             // A producer also connects to one address of its route.
             assertThat(heldAlready).hasStackTraceContaining("quota connections: 1 to each broker");
@@ -105,12 +106,12 @@ class ClientErrorsIT {
     @AfterAll
     static void disableAccessControl() throws IOException {
         cluster.runCli("cluster", "access", "off");
-        for (Producer holder : connectionHolders) {
+        for (Producer holder : producersExhaustingConnectionQuota) {
             holder.close();
         }
     }
 
-    private static List<Case> casesWith(Case more) {
+    private static List<Case> commonCasesPlus(Case more) {
         return Stream.concat(CASES.stream(), Stream.of(more)).toList();
     }
 
@@ -142,7 +143,7 @@ class ClientErrorsIT {
         SoftAssertions softly = new SoftAssertions();
 
         for (String server : servers()) {
-            for (Case rejected : casesWith(NO_PERMISSION)) {
+            for (Case rejected : commonCasesPlus(NO_PERMISSION)) {
                 softly.assertThat(run(node, rejected.arguments(server)))
                         .as("%s at %s", rejected, server)
                         .startsWith("startup: ")
@@ -168,7 +169,7 @@ class ClientErrorsIT {
         SoftAssertions softly = new SoftAssertions();
 
         for (String server : servers()) {
-            for (Case rejected : casesWith(NO_PERMISSION_PYTHON)) {
+            for (Case rejected : commonCasesPlus(NO_PERMISSION_PYTHON)) {
                 softly.assertThat(python.run(TIMEOUT_SECONDS, "refused.py", rejected.arguments(server)))
                         .as("%s at %s", rejected, server)
                         .contains(rejected.action + ": ", rejected.documentedErrorText());

@@ -253,7 +253,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void searchReportsOnlyKnownDeliveryStates() throws Exception {
+    void messageSearchDoesNotShowAnUnknownDeliveryStateAsUnread() throws Exception {
         String found = openPageWithStubbedResponse("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },
                   { outcomes: [{ name: 'billing', state: 'DONE', again: true }] }]
@@ -422,7 +422,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void deadLetterHeadlineCountsTheMessagesOfTheTable() throws Exception {
+    void deadLetterCountInTheHeadlineMatchesTheTable() throws Exception {
         String deadLetters = "letters: { letters: 412, lookedAt: 412, reasons: [] }, figures: ";
 
         assertThat(openPageWithStubbedResponse("dead/g", deadLetters + "{ all: 406, deadLetters: 406 }"))
@@ -434,7 +434,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void listsShowRetriesAndExactRetentionPeriodsAndNoDashForKnownValues() throws Exception {
+    void groupAndTopicListsShowRetriesExactRetentionAndZeroValues() throws Exception {
         String groups = openPageWithStubbedResponse("groups", """
                 all: 1, from: 0, items: [{ name: 'g', state: 'FAILING', lag: 0, lagSeconds: 0, arriving: 0, taking: 0,
                   clients: 1, deadLetters: 0, pendingRetries: 20 }]

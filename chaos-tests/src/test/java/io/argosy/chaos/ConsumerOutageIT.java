@@ -37,7 +37,7 @@ class ConsumerOutageIT {
     /** With this between its 17 attempts, a message would be a dead letter within three minutes. */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
-    private static final int PROBE_DELIVERIES = 12;
+    private static final int DELIVERIES_TO_DETECT_BACKOFF = 12;
 
     private static final class Application {
         final String group;
@@ -49,11 +49,13 @@ class ConsumerOutageIT {
         }
 
         /** Its last messages came 10 s apart. The first of them may have been slow. */
-        boolean receivesOnlyProbes() {
+        boolean isDeliveryRateBackedOff() {
             int count = failureTimesNanos.size();
-            return count > PROBE_DELIVERIES
-                    && failureTimesNanos.get(count - 1) - failureTimesNanos.get(count - 1 - PROBE_DELIVERIES)
-                            > Duration.ofSeconds(10L * PROBE_DELIVERIES - 5).toNanos();
+            return count > DELIVERIES_TO_DETECT_BACKOFF
+                    && failureTimesNanos.get(count - 1)
+                                    - failureTimesNanos.get(count - 1 - DELIVERIES_TO_DETECT_BACKOFF)
+                            > Duration.ofSeconds(10L * DELIVERIES_TO_DETECT_BACKOFF - 5)
+                                    .toNanos();
         }
     }
 
@@ -66,7 +68,7 @@ class ConsumerOutageIT {
         final List<Application> applications;
 
         /** The consumers fail until this file exists. */
-        final Path recoveryMarker;
+        final Path outageEndedFile;
 
         ConsumerPair(TestCluster cluster, String language, Path directory) throws Exception {
             this.cluster = cluster;
@@ -74,7 +76,7 @@ class ConsumerOutageIT {
             this.pushApplication = new Application(topic + "-pushed");
             this.simpleApplication = new Application(topic + "-asking");
             this.applications = List.of(pushApplication, simpleApplication);
-            this.recoveryMarker = directory.resolve("repaired");
+            this.outageEndedFile = directory.resolve("repaired");
             try (Producer producer = cluster.grpcClient().producer(topic)) {
                 for (int i = 0; i < MESSAGES; i++) {
                     producer.send(RocketMqClientFactory.message(topic, "invoice-" + i));
@@ -85,7 +87,7 @@ class ConsumerOutageIT {
         }
 
         boolean tryProcess(Application application, MessageView view) {
-            if (!Files.exists(recoveryMarker)) {
+            if (!Files.exists(outageEndedFile)) {
                 application.failureTimesNanos.add(System.nanoTime());
                 return false;
             }
@@ -106,16 +108,16 @@ class ConsumerOutageIT {
 
         /** @param workUntil lets the consumers work until a condition holds */
         void assertBackoffSurvivesFailover(Consumer<Callable<Boolean>> workUntil) throws IOException {
-            workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
+            workUntil.accept(() -> applications.stream().allMatch(Application::isDeliveryRateBackedOff));
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
             applications.forEach(application -> application.failureTimesNanos.clear());
             cluster.restart(killed);
-            workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
+            workUntil.accept(() -> applications.stream().allMatch(Application::isDeliveryRateBackedOff));
             assertThat(cluster.cliOutput("group", "explain", pushApplication.group))
                     .contains("All deliveries from " + topic + " have failed since");
 
-            Files.createFile(recoveryMarker);
+            Files.createFile(outageEndedFile);
 
             long began = System.nanoTime();
             workUntil.accept(() ->
@@ -161,7 +163,7 @@ class ConsumerOutageIT {
                 shop.pushApplication.group,
                 shop.simpleApplication.group,
                 Long.toString(RETRY_DELAY.toSeconds()),
-                shop.recoveryMarker.toString());
+                shop.outageEndedFile.toString());
         try {
             new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::onOutput), "python").start();
             shop.assertBackoffSurvivesFailover(until -> await().atMost(TIMEOUT).until(until));

@@ -11,12 +11,15 @@ import java.util.stream.Stream;
  * One entry of {@code differences.txt}, which describes its own format.
  *
  * @param knownBug whether the difference is a known fault; otherwise it is intended
- * @param englishCells the cells of its table row: situation, RocketMQ's behavior, Argosy's behavior
- * @param chineseCells the same cells in Chinese
+ * @param englishTableCells the cells of its table row: situation, RocketMQ's behavior, Argosy's behavior
+ * @param chineseTableCells the same cells in Chinese
  * @param argosyObservationLines Argosy's observations; one that starts with a client version applies only to that version
  */
 record Difference(
-        boolean knownBug, List<String> englishCells, List<String> chineseCells, List<String> argosyObservationLines) {
+        boolean knownBug,
+        List<String> englishTableCells,
+        List<String> chineseTableCells,
+        List<String> argosyObservationLines) {
 
     static List<Difference> all() throws IOException {
         String text = Files.readAllLines(Observations.DIRECTORY.resolve("differences.txt")).stream()

@@ -29,10 +29,10 @@ class DiskFullIT {
     private static final int BODY_BYTES = 64 << 10;
 
     /** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
-    private static final String BLOCKING_TOPIC = "blocks-the-trim";
+    private static final String TRIM_BLOCKING_TOPIC = "blocks-the-trim";
 
     /** 10 MiB. With the second backlog, this exceeds the 16 MiB that the broker saves for {@code refuse} topics. */
-    private static final int BLOCKING_MESSAGES = 160;
+    private static final int TRIM_BLOCKING_MESSAGES = 160;
 
     private static final int SECOND_BACKLOG_MESSAGES = 104;
 
@@ -47,21 +47,22 @@ class DiskFullIT {
 
     @Test
     void fullLogRejectsSendsButServesConsumersUntilSpaceIsFreed() {
-        cluster.runCli("topic", "create", BLOCKING_TOPIC, "--queues", "1");
-        List<String> blocking =
-                IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
+        cluster.runCli("topic", "create", TRIM_BLOCKING_TOPIC, "--queues", "1");
+        List<String> blocking = IntStream.range(0, TRIM_BLOCKING_MESSAGES)
+                .mapToObj(i -> "B" + i)
+                .toList();
         List<String> acknowledged = new ArrayList<>();
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
             // Only the messages that a consumer group has yet to read block the trim.
-            assertThat(send(client, BLOCKING_TOPIC, "first").getCode()).isEqualTo(Code.OK);
-            assertThat(consumeUpTo(BLOCKING_TOPIC, "first")).containsExactly("first");
-            blocking.forEach(
-                    id -> assertThat(send(client, BLOCKING_TOPIC, id).getCode()).isEqualTo(Code.OK));
+            assertThat(send(client, TRIM_BLOCKING_TOPIC, "first").getCode()).isEqualTo(Code.OK);
+            assertThat(consumeUpTo(TRIM_BLOCKING_TOPIC, "first")).containsExactly("first");
+            blocking.forEach(id ->
+                    assertThat(send(client, TRIM_BLOCKING_TOPIC, id).getCode()).isEqualTo(Code.OK));
 
             // A refuse topic would have rejected these sends at its share, so the policy is set afterwards.
-            cluster.runCli("topic", "alter", BLOCKING_TOPIC, "--when-full", "refuse");
-            fill(client, "turns-the-log-over", 400);
-            fill(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
+            cluster.runCli("topic", "alter", TRIM_BLOCKING_TOPIC, "--when-full", "refuse");
+            fillTopic(client, "turns-the-log-over", 400);
+            fillTopic(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
             cluster.runCli("topic", "alter", "second-backlog", "--when-full", "refuse");
 
             Status rejection = sendUntilRejected(client, acknowledged);
@@ -72,16 +73,16 @@ class DiskFullIT {
             await().untilAsserted(
                             () -> assertThat(send(client, TOPIC, "rejected").getMessage())
                                     .contains("log full", "raft.maxBytes", "--when-full refuse")
-                                    .doesNotContain(BLOCKING_TOPIC));
+                                    .doesNotContain(TRIM_BLOCKING_TOPIC));
             assertThat(ids(client)).isEqualTo(acknowledged);
             assertThat(consumeUpTo(TOPIC, lastId(acknowledged))).isEqualTo(acknowledged);
 
-            assertThat(consumeUpTo(BLOCKING_TOPIC, lastId(blocking))).isEqualTo(blocking);
+            assertThat(consumeUpTo(TRIM_BLOCKING_TOPIC, lastId(blocking))).isEqualTo(blocking);
             await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
         }
     }
 
-    private static void fill(RawGrpcClient client, String topic, int messages) {
+    private static void fillTopic(RawGrpcClient client, String topic, int messages) {
         for (int i = 0; i < messages; i++) {
             String id = topic + i;
             await().pollDelay(Duration.ZERO).until(() -> send(client, topic, id).getCode() == Code.OK);

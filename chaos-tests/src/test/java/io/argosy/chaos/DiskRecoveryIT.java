@@ -31,7 +31,7 @@ class DiskRecoveryIT {
     static final AfterAllCallback STOP_CLUSTER = SharedCluster::stop;
 
     private static final String TOPIC = "disk-recovery";
-    private static final int REPLACEMENT = 4;
+    private static final int REPLACEMENT_REPLICA_ID = 4;
     private static final List<String> BODIES = IntStream.range(0, 20)
             .mapToObj(i -> "stored before the disk failed " + i)
             .toList();
@@ -56,12 +56,12 @@ class DiskRecoveryIT {
         assertServesAllMessagesAsLeader(cluster, corrupt);
 
         cluster.kill(wiped);
-        cluster.wipe(wiped);
-        cluster.replace(wiped, REPLACEMENT);
-        assertServesAllMessagesAsLeader(cluster, REPLACEMENT);
+        cluster.wipeData(wiped);
+        cluster.replaceReplica(wiped, REPLACEMENT_REPLICA_ID);
+        assertServesAllMessagesAsLeader(cluster, REPLACEMENT_REPLICA_ID);
 
         cluster.stop();
-        assertThat(ReplicaLogComparer.compare(cluster, List.of(leader, corrupt, REPLACEMENT), committed))
+        assertThat(ReplicaLogComparer.compare(cluster, List.of(leader, corrupt, REPLACEMENT_REPLICA_ID), committed))
                 .startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
     }
 

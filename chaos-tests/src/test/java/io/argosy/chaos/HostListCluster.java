@@ -29,19 +29,19 @@ final class HostListCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** The key of the name server among the processes, whose other keys are the brokers' slots. */
-    static final int NAME_SERVER_SLOT = 0;
+    static final int NAME_SERVER_PROCESS_KEY = 0;
 
-    private final Path home = Path.of(Objects.requireNonNull(System.getProperty("argosy.home")));
+    private final Path argosyHome = Path.of(Objects.requireNonNull(System.getProperty("argosy.home")));
     private final PortBlockReservation ports = PortBlockReservation.take(1);
     private final Map<Integer, Process> processes = new HashMap<>();
     private final HttpClient http = HttpClient.newHttpClient();
     private final Path directory;
-    private final ProcessCluster cli;
+    private final ProcessCluster cliRunner;
 
     /** Writes the files, but starts no server. */
     HostListCluster(Path directory) {
         this.directory = directory;
-        this.cli = new ProcessCluster(home, directory, ports.ports().namesrv(), 3, Map.of());
+        this.cliRunner = new ProcessCluster(argosyHome, directory, ports.ports().namesrv(), 3, Map.of());
         String hosts = String.join(",", address(1), address(2), address(3));
         String out = directory.toString();
         runCli("cluster", "init", "--hosts", hosts, "--out", out, "--config-dir", out);
@@ -49,23 +49,23 @@ final class HostListCluster implements AutoCloseable {
 
     /** Runs a CLI command with the cluster secret, and returns its output. */
     String runCli(String... arguments) {
-        return cli.runCli(arguments);
+        return cliRunner.runCli(arguments);
     }
 
     String endpoints() {
-        return cli.endpoints();
+        return cliRunner.endpoints();
     }
 
     String address(int slot) {
-        return cli.replicaAddress(slot);
+        return cliRunner.replicaAddress(slot);
     }
 
     String peerAddress(int slot) {
-        return cli.peerAddress(slot);
+        return cliRunner.peerAddress(slot);
     }
 
     String adminAddress(int slot) {
-        return "127.0.0.1:" + (cli.replicaPort(slot) + 2);
+        return "127.0.0.1:" + (cliRunner.replicaPort(slot) + 2);
     }
 
     Path brokerConfigFile() {
@@ -73,14 +73,14 @@ final class HostListCluster implements AutoCloseable {
     }
 
     Path dataDirectory(int slot) {
-        return cli.replicaDirectory(slot);
+        return cliRunner.replicaDirectory(slot);
     }
 
     void start(int... slots) {
         for (int slot : slots) {
             List<String> command =
-                    new ArrayList<>(List.of(home.resolve("scripts/argosy").toString()));
-            command.addAll(slot == NAME_SERVER_SLOT ? nameServerArguments() : brokerArguments(slot));
+                    new ArrayList<>(List.of(argosyHome.resolve("scripts/argosy").toString()));
+            command.addAll(slot == NAME_SERVER_PROCESS_KEY ? nameServerArguments() : brokerArguments(slot));
             command.addAll(List.of("--client.host=127.0.0.1", "--ops.host=127.0.0.1"));
             ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectErrorStream(true)
@@ -149,8 +149,8 @@ final class HostListCluster implements AutoCloseable {
     }
 
     /** Returns the body of a broker's {@code /readyz}, or the error if the broker does not respond. */
-    String readiness(int slot) throws InterruptedException {
-        URI uri = URI.create("http://127.0.0.1:" + (cli.replicaPort(slot) + 3) + "/readyz");
+    String readinessText(int slot) throws InterruptedException {
+        URI uri = URI.create("http://127.0.0.1:" + (cliRunner.replicaPort(slot) + 3) + "/readyz");
         try {
             return http.send(HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), BodyHandlers.ofString())
                     .body();
@@ -163,8 +163,8 @@ final class HostListCluster implements AutoCloseable {
     void awaitReadiness(String text, int... slots) {
         for (int slot : slots) {
             await().atMost(TIMEOUT)
-                    .untilAsserted(
-                            () -> assertThat(readiness(slot)).as(readLog(slot)).contains(text));
+                    .untilAsserted(() ->
+                            assertThat(readinessText(slot)).as(readLog(slot)).contains(text));
         }
     }
 

@@ -1,6 +1,6 @@
 package io.argosy.chaos;
 
-import static io.argosy.chaos.HostListCluster.NAME_SERVER_SLOT;
+import static io.argosy.chaos.HostListCluster.NAME_SERVER_PROCESS_KEY;
 import static io.argosy.chaos.HostListCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -57,7 +57,7 @@ class HostListIT {
     void identicalConfigFilesFormOneGroupInAnyStartOrder(int first, int second, int third, int last) {
         for (int slot : List.of(first, second, third)) {
             cluster.start(slot);
-            if (slot != NAME_SERVER_SLOT) {
+            if (slot != NAME_SERVER_PROCESS_KEY) {
                 cluster.awaitReadiness("waiting for", slot);
             }
         }
@@ -69,7 +69,7 @@ class HostListIT {
     }
 
     @Test
-    void everyDiskIsReplacedUnderLoadAlthoughTheJoiningReplicaIsKilledAtEachStep() throws Exception {
+    void diskReplacementUnderLoadSurvivesAReplicaKillAtEachStep() throws Exception {
         startAll();
         List<String> acknowledged;
         try (SteadyLoad load = new SteadyLoad(cluster.endpoints(), TOPIC)) {
@@ -140,7 +140,7 @@ class HostListIT {
         cluster.wipe(1, 2);
         cluster.start(1, 2);
         assertStaysUnready("the broker group has no leader", 1, 2);
-        assertThat(cluster.readiness(3)).contains("no leader is known");
+        assertThat(cluster.readinessText(3)).contains("no leader is known");
 
         cluster.kill(1, 2, 3);
         cluster.runCli(
@@ -163,16 +163,16 @@ class HostListIT {
 
         // After the hour, nothing but the time tells this from a first start.
         cluster.wipe(1, 2, 3);
-        cluster.kill(NAME_SERVER_SLOT);
+        cluster.kill(NAME_SERVER_PROCESS_KEY);
         Instant earlier = Instant.now().minus(Duration.ofMinutes(61));
         Files.writeString(
                 cluster.brokerConfigFile(),
                 Files.readString(cluster.brokerConfigFile())
                         .replaceFirst("bootstrap.at: .*", "bootstrap.at: " + earlier));
-        cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
+        cluster.start(NAME_SERVER_PROCESS_KEY, 1, 2, 3);
         assertStaysUnready("has passed", 1, 2, 3);
 
-        var command = Pattern.compile("argosy (raft bootstrap --admin \\S+)").matcher(cluster.readiness(2));
+        var command = Pattern.compile("argosy (raft bootstrap --admin \\S+)").matcher(cluster.readinessText(2));
         assertThat(command.find()).isTrue();
         cluster.runCli(command.group(1).split(" ", -1));
         cluster.awaitReady(1, 2, 3);
@@ -207,7 +207,7 @@ class HostListIT {
     }
 
     private void startAll() {
-        cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
+        cluster.start(NAME_SERVER_PROCESS_KEY, 1, 2, 3);
         cluster.awaitReady(1, 2, 3);
         awaitVoters(1, 2, 3);
     }
@@ -218,14 +218,14 @@ class HostListIT {
         await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> cluster.readLog(slot).contains(step)
-                        || cluster.readiness(slot).startsWith("ready"));
+                        || cluster.readinessText(slot).startsWith("ready"));
     }
 
     private void assertStaysUnready(String reason, int... slots) {
         cluster.awaitReadiness(reason, slots);
         await().during(OBSERVATION_PERIOD).atMost(TIMEOUT).untilAsserted(() -> {
             for (int slot : slots) {
-                assertThat(cluster.readiness(slot)).contains(reason);
+                assertThat(cluster.readinessText(slot)).contains(reason);
             }
         });
     }

@@ -52,8 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 class LoadBalancerIT {
 
-    private static final int KILLS = Integer.getInteger("argosy.kills", 10);
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+    private static final int LEADER_KILLS = Integer.getInteger("argosy.kills", 10);
+    private static final Duration CLIENT_STALL_MAX = Duration.ofSeconds(5);
     private static final String TOPIC = "balanced";
     private static final int QUEUES = 4;
 
@@ -67,7 +67,7 @@ class LoadBalancerIT {
     private record Progress(String body, long timestampNanos) {}
 
     /** The progress of the clients in this process, by the client's name. */
-    private final Map<String, Queue<Progress>> progress = new ConcurrentHashMap<>();
+    private final Map<String, Queue<Progress>> progressByClient = new ConcurrentHashMap<>();
 
     private final Queue<String> failures = new ConcurrentLinkedQueue<>();
     private final Deque<AutoCloseable> closeables = new ArrayDeque<>();
@@ -100,12 +100,12 @@ class LoadBalancerIT {
     }
 
     @Test
-    void clientsPauseAtMostFiveSecondsWithLeastConnections() throws Exception {
+    void clientsStallAtMostFiveSecondsBehindALeastConnectionsBalancer() throws Exception {
         killLeaders("balance leastconn", LoadBalancerIT::hostListConfig);
     }
 
     @Test
-    void clientsPauseAtMostFiveSecondsWithSourceAffinity() throws Exception {
+    void clientsStallAtMostFiveSecondsBehindASourceAffinityBalancer() throws Exception {
         killLeaders("balance source\n    hash-type consistent", LoadBalancerIT::perReplicaConfig);
     }
 
@@ -130,7 +130,7 @@ class LoadBalancerIT {
         awaitProgressAfter(System.nanoTime(), remoting);
 
         long beginNanos = System.nanoTime();
-        for (int kill = 0; kill < KILLS; kill++) {
+        for (int kill = 0; kill < LEADER_KILLS; kill++) {
             // Clients collect on a replica that is never killed, so make that replica the leader for every other kill.
             int busiest = busiestReplica(cluster);
             if (kill % 2 == 0 && !cluster.isLeader(busiest)) {
@@ -153,13 +153,13 @@ class LoadBalancerIT {
         Map<String, Duration> pauses = new TreeMap<>();
         progressEventsByTimeline(remoting)
                 .forEach((name, events) -> pauses.merge(
-                        clientOf(name), longestPause(events, beginNanos), (a, b) -> a.compareTo(b) > 0 ? a : b));
-        System.out.println("longest pauses in " + KILLS + " leader kills with "
+                        clientNameOf(name), longestPause(events, beginNanos), (a, b) -> a.compareTo(b) > 0 ? a : b));
+        System.out.println("longest pauses in " + LEADER_KILLS + " leader kills with "
                 + algorithm.lines().toList() + ":");
         pauses.forEach((client, pause) -> System.out.println("  " + client + ": " + pause.toMillis() + " ms"));
         System.out.println("failed operations: " + failures.size() + " " + Set.copyOf(failures));
         assertThat(pauses)
-                .allSatisfy((client, pause) -> assertThat(pause).as(client).isLessThanOrEqualTo(PAUSE_MAX));
+                .allSatisfy((client, pause) -> assertThat(pause).as(client).isLessThanOrEqualTo(CLIENT_STALL_MAX));
         assertEveryConsumerGotEveryMessage(remoting);
         assertLogsAreJson(cluster);
     }
@@ -224,7 +224,7 @@ class LoadBalancerIT {
     }
 
     /** Returns the source address of each open connection to a replica's client port. */
-    private static List<String> connectionSources(TestCluster cluster, int replica) throws IOException {
+    private static List<String> clientSourceAddresses(TestCluster cluster, int replica) throws IOException {
         String port = String.format(Locale.ROOT, ":%04X", cluster.replicaPort(replica));
         List<String> sources = new ArrayList<>();
         for (Path table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
@@ -244,7 +244,7 @@ class LoadBalancerIT {
         int busiest = 0;
         int most = 0;
         for (int id = 1; id <= 3; id++) {
-            List<String> sources = connectionSources(cluster, id);
+            List<String> sources = clientSourceAddresses(cluster, id);
             assertThat(sources).allMatch(BALANCER_SOURCE_IP_HEX::equals);
             if (sources.size() > most) {
                 busiest = id;
@@ -337,7 +337,7 @@ class LoadBalancerIT {
     }
 
     private Queue<Progress> progressEventsOf(String client) {
-        return progress.computeIfAbsent(client, first -> new ConcurrentLinkedQueue<>());
+        return progressByClient.computeIfAbsent(client, first -> new ConcurrentLinkedQueue<>());
     }
 
     /**
@@ -361,7 +361,7 @@ class LoadBalancerIT {
     /** Returns each client's progress. A remoting consumer has one timeline per queue, because its queues pause separately. */
     private Map<String, List<Progress>> progressEventsByTimeline(RemotingClients remoting) {
         Map<String, List<Progress>> all = new TreeMap<>();
-        progress.forEach((client, events) -> all.put(client, List.copyOf(events)));
+        progressByClient.forEach((client, events) -> all.put(client, List.copyOf(events)));
         all.put("remoting 4.9.8 producer", progressOf(remoting.version4.linesStartingWith("acked", TOPIC)));
         all.put("remoting 5.3.3 producer", progressOf(remoting.version5.linesStartingWith("acked", TOPIC)));
         for (String group : List.of("push", "lite-pull")) {
@@ -378,7 +378,7 @@ class LoadBalancerIT {
         return all;
     }
 
-    private static String clientOf(String timeline) {
+    private static String clientNameOf(String timeline) {
         return timeline.split("#", -1)[0];
     }
 
@@ -437,7 +437,7 @@ class LoadBalancerIT {
         Map<String, Set<String>> bodies = new TreeMap<>();
         progressEventsByTimeline(remoting)
                 .forEach((name, events) ->
-                        events.forEach(event -> bodies.computeIfAbsent(clientOf(name), first -> new HashSet<>())
+                        events.forEach(event -> bodies.computeIfAbsent(clientNameOf(name), first -> new HashSet<>())
                                 .add(event.body)));
         return bodies;
     }

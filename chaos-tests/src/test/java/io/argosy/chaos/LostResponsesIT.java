@@ -43,7 +43,7 @@ class LostResponsesIT {
     private static final Duration TOLERANCE = Duration.ofSeconds(15);
 
     @Test
-    void messagesOfADroppedResponseAreRedeliveredInTimeOnEveryRoute(TestCluster cluster) throws Exception {
+    void messagesOfADroppedResponseAreRedeliveredInTime(TestCluster cluster) throws Exception {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         try (ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
@@ -52,7 +52,7 @@ class LostResponsesIT {
         int leader = cluster.awaitLeader();
         Map<String, String> routes = Map.of(
                 "leader", cluster.replicaAddress(leader),
-                "follower", cluster.replicaAddress(leader % cluster.nodes() + 1),
+                "follower", cluster.replicaAddress(leader % cluster.replicaCount() + 1),
                 "name-server", cluster.endpoints());
         List<Callable<Void>> consumers = new ArrayList<>();
         routes.forEach((route, address) -> {

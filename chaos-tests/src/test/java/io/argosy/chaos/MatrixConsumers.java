@@ -26,15 +26,15 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts consumers of every kind for {@link OperatorMatrix}, records what they receive, and runs {@code mqadmin}. */
+/** Starts consumers of every kind for {@link OperatorMatrix}, records what they receive, and runs {@code runMqadmin}. */
 final class MatrixConsumers implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(MatrixConsumers.class);
 
     static final Duration TIMEOUT = Duration.ofSeconds(75);
 
-    private static final String PROGRAM = "MatrixProgram";
-    private static final String TOOLS_VERSION = "4.9.8";
+    private static final String REMOTING_PROGRAM_NAME = "MatrixProgram";
+    private static final String MQADMIN_VERSION = "4.9.8";
 
     enum Kind {
         ARGOSY_PUSH,
@@ -60,7 +60,7 @@ final class MatrixConsumers implements AutoCloseable {
     /** By role; each process starts on first use. */
     private final Map<String, RemotingClientProcess> processes = new ConcurrentHashMap<>();
 
-    /** @param accessKey of a superuser, for {@code mqadmin} */
+    /** @param accessKey of a superuser, for {@code runMqadmin} */
     MatrixConsumers(TestCluster cluster, ArgosyClient client, String remotingVersion, String accessKey, String secret) {
         this.cluster = cluster;
         this.client = client;
@@ -158,9 +158,9 @@ final class MatrixConsumers implements AutoCloseable {
     }
 
     /** Returns what the tool printed. */
-    String mqadmin(String line) {
+    String runMqadmin(String line) {
         return request(
-                remotingProcessOf("tools", TOOLS_VERSION),
+                remotingProcessOf("tools", MQADMIN_VERSION),
                 List.of(("mqadmin " + line + " -n " + cluster.replicaAddress(1)).split(" ")));
     }
 
@@ -168,7 +168,7 @@ final class MatrixConsumers implements AutoCloseable {
         return processes.computeIfAbsent(
                 role,
                 first -> RemotingClientProcess.startProgram(
-                        PROGRAM,
+                        REMOTING_PROGRAM_NAME,
                         version,
                         cluster.endpoints(),
                         "rocketmq.home.dir=" + home,

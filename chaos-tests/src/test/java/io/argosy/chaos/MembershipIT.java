@@ -49,7 +49,7 @@ class MembershipIT {
         List<String> acknowledged;
         try (SteadyLoad load = new SteadyLoad(cluster, TOPIC)) {
             cluster.kill(wiped);
-            cluster.wipe(wiped);
+            cluster.wipeData(wiped);
             cluster.restartWithoutWaiting(wiped);
             load.awaitProgress();
             assertThat(cluster.readLog(wiped)).contains("store is empty and belongs to no group");
@@ -61,7 +61,7 @@ class MembershipIT {
                     cluster.peerAddress(wiped));
 
             // The new replica finishes backfilling before it becomes a voter, so it can lead at once.
-            cluster.replace(wiped, 4);
+            cluster.replaceReplica(wiped, 4);
             assertThat(cluster.readLog(4)).contains("a snapshot is installed");
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", "4");
             assertThat(cluster.leader()).hasValue(4);
@@ -69,8 +69,8 @@ class MembershipIT {
             // The message is in a backfilled segment.
             assertThat(cluster.runCli("message", "get", old)).contains(old);
 
-            cluster.add(5);
-            cluster.add(6);
+            cluster.addReplica(5);
+            cluster.addReplica(6);
             load.awaitProgress();
 
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(founder));
@@ -78,7 +78,7 @@ class MembershipIT {
             load.awaitProgress();
 
             // The last founder goes: the group has moved to three new replicas.
-            cluster.remove(lastFounder);
+            cluster.removeReplica(lastFounder);
             load.awaitProgress();
             acknowledged = load.finish();
             awaitHealthy();
@@ -128,7 +128,7 @@ class MembershipIT {
         assertThat(cluster.leader()).isPresent();
         assertThat(cluster.metrics(removed)).isEmpty();
 
-        cluster.remove(removed);
+        cluster.removeReplica(removed);
         cluster.stop();
         cluster.runScript("start");
     }

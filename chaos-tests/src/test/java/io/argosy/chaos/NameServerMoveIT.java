@@ -26,13 +26,13 @@ class NameServerMoveIT {
 
     private final List<Process> processes = new ArrayList<>();
     private final Path directory;
-    private final Path hosts;
+    private final Path hostsFile;
     private final Map<String, String> environment;
 
     NameServerMoveIT(@TempDir Path directory) {
         this.directory = directory;
-        hosts = directory.resolve("hosts");
-        String options = String.join(" ", TestCluster.JVM_FLAGS) + " -Djdk.net.hosts.file=" + hosts;
+        hostsFile = directory.resolve("hosts");
+        String options = String.join(" ", TestCluster.JVM_FLAGS) + " -Djdk.net.hosts.file=" + hostsFile;
         environment = Map.of("ARGOSY_JAVA_OPTS", options, "JAVA_OPTS", options, "ARGOSY_PROFILE", "none");
     }
 
@@ -43,7 +43,7 @@ class NameServerMoveIT {
 
     @Test
     void brokerAndProducerReconnectWithoutARestartOrAFailedSend() throws Exception {
-        Files.writeString(hosts, "127.0.0.1 names.test");
+        Files.writeString(hostsFile, "127.0.0.1 names.test");
         try (TestCluster cluster = TestCluster.start("namesrv-move", 1, environment)) {
             int port = cluster.replicaPort(0);
             Path config = cluster.directory().resolve("broker-1.yaml");
@@ -57,7 +57,7 @@ class NameServerMoveIT {
                                 .contains("before"));
 
                 cluster.killNameServers();
-                Files.writeString(hosts, "127.0.0.2 names.test");
+                Files.writeString(hostsFile, "127.0.0.2 names.test");
                 start(
                         "namesrv",
                         "--config",

@@ -51,12 +51,14 @@ class NameServersIT {
     void staleLeaderCannotOverwriteTheRoute() {
         try (ArgosyClient client = cluster.newClient()) {
             Group before = await().ignoreExceptions()
-                    .until(() -> group(client), group -> group.leaderId().isPresent());
+                    .until(
+                            () -> firstBrokerGroup(client),
+                            group -> group.leaderId().isPresent());
             int deposed = before.leaderId().orElseThrow();
 
             cluster.pause(deposed);
             Group after = await().until(
-                            () -> group(client),
+                            () -> firstBrokerGroup(client),
                             group -> group.term() > before.term()
                                     && group.leaderId().isPresent());
             assertThat(after.leaderId().orElseThrow()).isNotEqualTo(deposed);
@@ -66,14 +68,14 @@ class NameServersIT {
             await().during(REGISTRATION_WAIT)
                     .atMost(REGISTRATION_WAIT.plusSeconds(60))
                     .until(() -> {
-                        Group now = group(client);
+                        Group now = firstBrokerGroup(client);
                         return now.term() > after.term()
                                 || (now.term() == after.term() && now.leaderId().equals(after.leaderId()));
                     });
         }
     }
 
-    private static Group group(ArgosyClient client) {
+    private static Group firstBrokerGroup(ArgosyClient client) {
         return client.describeCluster().groups().get(0);
     }
 }

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Node.js client. What its scripts print, and the client's log, is in a folder of the test class. */
 final class NodeClient {
 
-    private final NodeJsScriptRunner scripts;
+    private final NodeJsScriptRunner scriptRunner;
     private final Path directory;
     private final List<Process> startedProcesses = new ArrayList<>();
     private Map<String, String> environment = Map.of();
 
-    private NodeClient(NodeJsScriptRunner scripts, Path directory) {
-        this.scripts = scripts;
+    private NodeClient(NodeJsScriptRunner scriptRunner, Path directory) {
+        this.scriptRunner = scriptRunner;
         this.directory = directory;
     }
 
@@ -48,7 +48,7 @@ final class NodeClient {
     String run(int secondsMax, String... scriptAndArguments) throws Exception {
         Path out = directory.resolve("out.log");
         Path err = directory.resolve("err.log");
-        Process process = builder(scriptAndArguments)
+        Process process = processBuilder(scriptAndArguments)
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())
                 .start();
@@ -65,7 +65,7 @@ final class NodeClient {
 
     /** Starts a script that goes on until its standard input ends; what it prints is added to that file. */
     Process start(String log, String... scriptAndArguments) throws IOException {
-        Process process = builder(scriptAndArguments)
+        Process process = processBuilder(scriptAndArguments)
                 .redirectOutput(
                         ProcessBuilder.Redirect.appendTo(directory.resolve(log).toFile()))
                 .redirectError(ProcessBuilder.Redirect.appendTo(
@@ -108,9 +108,9 @@ final class NodeClient {
         Files.writeString(directory.resolve(log), "");
     }
 
-    private ProcessBuilder builder(String... scriptAndArguments) {
+    private ProcessBuilder processBuilder(String... scriptAndArguments) {
         String[] arguments = Arrays.copyOfRange(scriptAndArguments, 1, scriptAndArguments.length);
-        ProcessBuilder builder = scripts.command(directory, scriptAndArguments[0], arguments);
+        ProcessBuilder builder = scriptRunner.command(directory, scriptAndArguments[0], arguments);
         builder.environment().putAll(environment);
         return builder;
     }

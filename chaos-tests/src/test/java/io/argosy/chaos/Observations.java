@@ -21,17 +21,17 @@ record Observations(Map<String, String> values) {
     static final Path DIRECTORY = Path.of("src/test/resources/side-by-side");
 
     /** The value of a key that one side lacks, because an earlier step of the scenario had another result. */
-    static final String ABSENT = "(not observed)";
+    static final String ABSENT_VALUE = "(not observed)";
 
     private static final String SEPARATOR = ": ";
 
-    static Path recordFile(String version) {
+    static Path recordedObservationsFile(String version) {
         return DIRECTORY.resolve("rocketmq-with-client-" + version + ".txt");
     }
 
     /** Reads the record of RocketMQ for a client version. */
     static Observations readRecorded(String version) throws IOException {
-        return read(recordFile(version));
+        return read(recordedObservationsFile(version));
     }
 
     static Observations read(Path file) throws IOException {
@@ -56,7 +56,7 @@ record Observations(Map<String, String> values) {
     }
 
     String get(String key) {
-        return values.getOrDefault(key, ABSENT);
+        return values.getOrDefault(key, ABSENT_VALUE);
     }
 
     Set<String> scenarios() {

@@ -36,7 +36,7 @@ import org.awaitility.core.ThrowingRunnable;
  */
 final class OperatorMatrix implements AutoCloseable {
 
-    private static final int CONCURRENT_CELLS = 16;
+    private static final int CONCURRENT_TEST_CASES = 16;
 
     enum Command {
         SEEK,
@@ -96,7 +96,7 @@ final class OperatorMatrix implements AutoCloseable {
 
     /** Runs each command against each kind, running and stopped, and returns a description of each failed cell. */
     List<String> runAndCollectFailures(Set<Command> commands, Set<Kind> kinds) throws InterruptedException {
-        ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_CELLS);
+        ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_TEST_CASES);
         try {
             Map<String, Future<?>> cells = new LinkedHashMap<>();
             for (Command command : commands) {
@@ -176,16 +176,18 @@ final class OperatorMatrix implements AutoCloseable {
             String updateGroup = "updateSubGroup -c argosy -g " + name + " -s ";
             String updateTopic = "updateTopic -c argosy -t " + name;
             switch (command) {
-                case SEEK -> expectReplay(runCli("group seek " + name + " " + name + " --to-earliest"));
-                case MQADMIN_SEEK -> expectReplay(mqadmin(resetOffset));
+                case SEEK -> assertRedeliveredIfAccepted(runCli("group seek " + name + " " + name + " --to-earliest"));
+                case MQADMIN_SEEK -> assertRedeliveredIfAccepted(runMqadmin(resetOffset));
                 case PAUSE ->
                     verifyPauseAndResume(
                             runCli("group pause " + name + " --for 1h"), () -> runCli("group resume " + name));
                 case MQADMIN_PAUSE ->
-                    verifyPauseAndResume(mqadmin(updateGroup + false), () -> mqadmin(updateGroup + true));
+                    verifyPauseAndResume(runMqadmin(updateGroup + false), () -> runMqadmin(updateGroup + true));
                 case DLQ_MOVE -> moveToDeadLetterQueue();
-                case REDRIVE_TO_ALL_GROUPS -> expectReplay(runCli("dlq redrive " + secondTopicOrGroupName));
-                case REDRIVE_TO_THIS_GROUP -> expectReplay(runCli("dlq redrive " + name + " --only-this-group"));
+                case REDRIVE_TO_ALL_GROUPS ->
+                    assertRedeliveredIfAccepted(runCli("dlq redrive " + secondTopicOrGroupName));
+                case REDRIVE_TO_THIS_GROUP ->
+                    assertRedeliveredIfAccepted(runCli("dlq redrive " + name + " --only-this-group"));
                 case REDRIVE_TO_ANOTHER_GROUP -> redriveToAnotherGroup();
                 case FROM_LATEST -> startFromLatest();
                 case RECREATE_TOPIC ->
@@ -194,11 +196,12 @@ final class OperatorMatrix implements AutoCloseable {
                             () -> runCli("topic create " + name + " --queues 1"));
                 case MQADMIN_RECREATE_TOPIC ->
                     recreateTopic(
-                            mqadmin("deleteTopic -c argosy -t " + name), () -> mqadmin(updateTopic + " -r 1 -w 1"));
+                            runMqadmin("deleteTopic -c argosy -t " + name),
+                            () -> runMqadmin(updateTopic + " -r 1 -w 1"));
                 case ADD_QUEUE -> addQueue(runCli("topic alter " + name + " --queues 2"));
-                case MQADMIN_ADD_QUEUE -> addQueue(mqadmin(updateTopic + " -r 2 -w 2"));
+                case MQADMIN_ADD_QUEUE -> addQueue(runMqadmin(updateTopic + " -r 2 -w 2"));
                 case DELETE_GROUP -> deleteGroup(runCli("group delete " + name + " --yes"));
-                case MQADMIN_DELETE_GROUP -> deleteGroup(mqadmin("deleteSubGroup -c argosy -g " + name));
+                case MQADMIN_DELETE_GROUP -> deleteGroup(runMqadmin("deleteSubGroup -c argosy -g " + name));
             }
         }
 
@@ -218,11 +221,12 @@ final class OperatorMatrix implements AutoCloseable {
             if (kind != Kind.BROADCAST && kind != Kind.ARGOSY_PULL) {
                 eventually(
                         "commit",
-                        () -> assertThat(group().queues())
+                        () -> assertThat(describeGroup().queues())
                                 .anyMatch(queue -> queue.queue().topic().equals(name) && queue.offset() == 2));
             }
             if (consumerRunning) {
-                eventually("connect", () -> assertThat(group().consumers()).isNotEmpty());
+                eventually(
+                        "connect", () -> assertThat(describeGroup().consumers()).isNotEmpty());
             } else {
                 stop();
             }
@@ -236,9 +240,9 @@ final class OperatorMatrix implements AutoCloseable {
 
         // ---- commands ----
 
-        private void expectReplay(ScriptResult result) throws Exception {
+        private void assertRedeliveredIfAccepted(ScriptResult result) throws Exception {
             if (isAccepted(result)) {
-                restartIfStopped();
+                restartConsumerIfStopped();
                 eventually("replay", () -> assertThat(timesReceived("a")).isGreaterThan(initialReceiveCount));
             }
         }
@@ -247,7 +251,7 @@ final class OperatorMatrix implements AutoCloseable {
         private void verifyPauseAndResume(ScriptResult result, Step resume) throws Exception {
             assertSucceeded(result);
             send(name, "held");
-            restartIfStopped();
+            restartConsumerIfStopped();
             start(secondTopicOrGroupName, name);
             awaitReceived(secondTopicOrGroupName, "held");
             assertThat(consumers.receivedBodies(name)).doesNotContain("held");
@@ -260,7 +264,7 @@ final class OperatorMatrix implements AutoCloseable {
             send(name, "poison");
             if (isAccepted(runCli("dlq move " + name + " " + name + " 0 2"))) {
                 admin.alterGroup(name, new GroupOptions().resume());
-                restartIfStopped();
+                restartConsumerIfStopped();
                 awaitMarkerMessage(name);
                 assertThat(consumers.receivedBodies(name)).doesNotContain("poison");
             }
@@ -269,7 +273,7 @@ final class OperatorMatrix implements AutoCloseable {
         private void redriveToAnotherGroup() throws Exception {
             assertThat(assertSucceeded(runCli("dlq redrive " + secondTopicOrGroupName + " --only-this-group")))
                     .contains("redrove 1 ");
-            restartIfStopped();
+            restartConsumerIfStopped();
             awaitMarkerMessage(name);
             assertThat(timesReceived("a")).isEqualTo(initialReceiveCount);
         }
@@ -283,7 +287,7 @@ final class OperatorMatrix implements AutoCloseable {
                 start(name, secondTopicOrGroupName);
                 eventually(
                         "start",
-                        () -> assertThat(group().queues())
+                        () -> assertThat(describeGroup().queues())
                                 .anyMatch(queue -> queue.queue().topic().equals(secondTopicOrGroupName)));
                 awaitMarkerMessage(secondTopicOrGroupName);
                 assertThat(consumers.receivedBodies(name)).doesNotContain("old");
@@ -298,7 +302,7 @@ final class OperatorMatrix implements AutoCloseable {
             List<String> bodies = List.of("c", "d", "e", "f");
             sendWithNewRoute(0, bodies);
             admin.alterGroup(name, new GroupOptions().resume());
-            restartIfStopped();
+            restartConsumerIfStopped();
             eventually(
                     "new topic",
                     () -> assertThat(consumers.receivedBodies(name)).containsAll(bodies));
@@ -307,14 +311,14 @@ final class OperatorMatrix implements AutoCloseable {
         private void addQueue(ScriptResult result) throws Exception {
             assertSucceeded(result);
             sendWithNewRoute(1, List.of("added"));
-            restartIfStopped();
+            restartConsumerIfStopped();
             awaitReceived(name, "added");
         }
 
         /** A broadcast consumer's offsets are not part of the consumer group. */
         private void deleteGroup(ScriptResult result) throws Exception {
             if (kind != Kind.BROADCAST) {
-                expectReplay(result);
+                assertRedeliveredIfAccepted(result);
             } else if (isAccepted(result)) {
                 assertThat(admin.describeGroup(name)).isEmpty();
             }
@@ -327,8 +331,8 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         /** The tool prints a stack trace and exits with 0 when the broker rejects a request. */
-        private ScriptResult mqadmin(String line) {
-            String output = consumers.mqadmin(line);
+        private ScriptResult runMqadmin(String line) {
+            String output = consumers.runMqadmin(line);
             return new ScriptResult(output.contains("Exception") ? 1 : 0, output);
         }
 
@@ -348,7 +352,7 @@ final class OperatorMatrix implements AutoCloseable {
             return alternative.isEmpty();
         }
 
-        private GroupDescription group() {
+        private GroupDescription describeGroup() {
             return admin.describeGroup(name).orElseThrow();
         }
 
@@ -386,7 +390,7 @@ final class OperatorMatrix implements AutoCloseable {
             startedResources.add(consumers.start(kind, group, topic));
         }
 
-        private void restartIfStopped() throws Exception {
+        private void restartConsumerIfStopped() throws Exception {
             if (!consumerRunning) {
                 start(name, name);
             }
@@ -394,7 +398,8 @@ final class OperatorMatrix implements AutoCloseable {
 
         private void stop() throws Exception {
             close();
-            eventually("disconnect", () -> assertThat(group().consumers()).isEmpty());
+            eventually(
+                    "disconnect", () -> assertThat(describeGroup().consumers()).isEmpty());
         }
 
         @Override

@@ -47,7 +47,7 @@ class OrderAndDelayIT {
 
     private static final int GROUPS = Integer.getInteger("argosy.order.groups", 80);
     private static final int CONSUMERS = Integer.getInteger("argosy.order.consumers", 4);
-    private static final int KILLS = Integer.getInteger("argosy.order.kills", 1);
+    private static final int LEADER_KILLS = Integer.getInteger("argosy.order.kills", 1);
     private static final int MESSAGES_PER_GROUP = 8;
     private static final int PRODUCERS = 4;
     private static final int DELAYED_MESSAGES = Integer.getInteger("argosy.delayed", 150);
@@ -122,8 +122,8 @@ class OrderAndDelayIT {
                 int share = i;
                 producers.add(threads.submit(() -> produce(client, share)));
             }
-            for (int round = 1; round <= KILLS; round++) {
-                int least = GROUPS * round / (KILLS + 1);
+            for (int round = 1; round <= LEADER_KILLS; round++) {
+                int least = GROUPS * round / (LEADER_KILLS + 1);
                 await().atMost(TIMEOUT).until(() -> simple.lastSequenceByGroup.size() >= least);
                 cluster.killAndRestartLeader();
             }

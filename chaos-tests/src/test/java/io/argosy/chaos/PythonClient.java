@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Python client, from {@code scripts/setup-tests.sh} or the interpreter {@code -Dargosy.python}. */
 final class PythonClient {
 
-    private static final Path PACKAGES = TestCluster.homePath("target/tools/python-client");
+    private static final Path PACKAGES_DIRECTORY = TestCluster.homePath("target/tools/python-client");
 
     private final Path directory;
-    private final String python;
+    private final String pythonExecutable;
 
-    private PythonClient(Path directory, String python) {
+    private PythonClient(Path directory, String pythonExecutable) {
         this.directory = directory;
-        this.python = python;
+        this.pythonExecutable = pythonExecutable;
     }
 
     /** Skips the test, visibly, where it is not installed. */
@@ -31,7 +31,7 @@ final class PythonClient {
             return new PythonClient(directory, given);
         }
         Assumptions.assumeTrue(
-                Files.exists(PACKAGES.resolve("installed")),
+                Files.exists(PACKAGES_DIRECTORY.resolve("installed")),
                 "SKIPPED: needs the RocketMQ Python client; run scripts/setup-tests.sh");
         return new PythonClient(directory, "python3");
     }
@@ -39,7 +39,7 @@ final class PythonClient {
     /** Runs a script to its end and returns what it printed. */
     String run(int secondsMax, String script, String... arguments) throws IOException, InterruptedException {
         List<String> command = command(script, arguments);
-        Process process = builder(command)
+        Process process = processBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(outputFile().toFile())
                 .start();
@@ -53,24 +53,24 @@ final class PythonClient {
 
     /** The caller reads what the script prints, and ends it. */
     Process start(String script, String... arguments) throws IOException {
-        return builder(command(script, arguments))
+        return processBuilder(command(script, arguments))
                 .redirectError(outputFile().toFile())
                 .start();
     }
 
     private List<String> command(String script, String... arguments) {
         Path scripts = TestCluster.homePath("chaos-tests/src/test/python");
-        List<String> command =
-                new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
+        List<String> command = new ArrayList<>(
+                List.of(pythonExecutable, scripts.resolve(script).toString()));
         command.addAll(List.of(arguments));
         return command;
     }
 
-    private ProcessBuilder builder(List<String> command) {
+    private ProcessBuilder processBuilder(List<String> command) {
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         // The client writes its log below the user's home.
         builder.environment().put("HOME", directory.toString());
-        builder.environment().put("PYTHONPATH", PACKAGES.toString());
+        builder.environment().put("PYTHONPATH", PACKAGES_DIRECTORY.toString());
         return builder;
     }
 

@@ -26,10 +26,10 @@ class RemotingApplicationsIT {
     private static final String VERSION_5 = "5.3.3";
 
     /** As docs/reference/compatibility.md advises. */
-    private static final String POLL_OPTION = "poll=2000";
+    private static final String ROUTE_POLL_INTERVAL_OPTION = "poll=2000";
 
-    private static final String PAUSE_OPTION = "pause=50";
-    private static final String ORDERS = "spring-orders";
+    private static final String SEND_INTERVAL_OPTION = "pause=50";
+    private static final String ORDERS_TOPIC = "spring-orders";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static Set<String> outputFields(List<Line> lines, int at) {
@@ -43,7 +43,7 @@ class RemotingApplicationsIT {
 
     @Test
     void springListenersShareATopicRetryFailuresAndLoseNothing(TestCluster cluster) {
-        cluster.runCli("topic", "create", ORDERS, "--queues", "4");
+        cluster.runCli("topic", "create", ORDERS_TOPIC, "--queues", "4");
         try (RemotingClientProcess one = cluster.remotingClient(SPRING);
                 RemotingClientProcess two = cluster.remotingClient(SPRING)) {
             Set<String> sent = new HashSet<>();
@@ -51,10 +51,10 @@ class RemotingApplicationsIT {
                 String round = "round " + sent.size();
                 send(one, round, sent);
                 awaitReceived(sent, one, two);
-                assertThat(queues(one, round)).hasSize(2);
-                assertThat(queues(two, round)).hasSize(2);
+                assertThat(queuesConsumedInRound(one, round)).hasSize(2);
+                assertThat(queuesConsumedInRound(two, round)).hasSize(2);
             });
-            cluster.runCli("produce", ORDERS, "-m", "fail, from another kind of client");
+            cluster.runCli("produce", ORDERS_TOPIC, "-m", "fail, from another kind of client");
             await().atMost(TIMEOUT)
                     .until(() -> Stream.of(one, two)
                             .anyMatch(process -> !process.linesStartingWith(
@@ -78,7 +78,7 @@ class RemotingApplicationsIT {
     /** One to each queue under each name. */
     private static void send(RemotingClientProcess spring, String round, Set<String> sent) {
         for (int i = 0; i < 12; i++) {
-            spring.request("sent", "send", ORDERS, round + '/' + i);
+            spring.request("sent", "send", ORDERS_TOPIC, round + '/' + i);
             sent.add(round + '/' + i);
         }
     }
@@ -90,7 +90,7 @@ class RemotingApplicationsIT {
                         .containsAll(sent));
     }
 
-    private static Set<String> queues(RemotingClientProcess spring, String round) {
+    private static Set<String> queuesConsumedInRound(RemotingClientProcess spring, String round) {
         return outputFields(
                 spring.linesStartingWith("got").stream()
                         .filter(line -> line.field(1).startsWith(round + '/'))
@@ -122,7 +122,7 @@ class RemotingApplicationsIT {
         await().atMost(TIMEOUT).until(() -> {
             String question = "why " + System.nanoTime();
             asking.sendCommand("request", "spring-questions", question);
-            List<String> said = asking.await(any -> true, "anything");
+            List<String> said = asking.awaitResponse(any -> true, "anything");
             if (said.get(0).equals("failed")) {
                 row.set(0);
             } else {
@@ -136,9 +136,12 @@ class RemotingApplicationsIT {
     void deadLetteringAndTransactionChecksSurviveALeaderKill(TestCluster cluster) {
         cluster.runCli("topic", "create", "kill-poison");
         cluster.runCli("topic", "create", "kill-questions");
-        try (RemotingClientProcess sender = cluster.remotingClient(VERSION_4, POLL_OPTION, PAUSE_OPTION);
-                RemotingClientProcess old = cluster.remotingClient(VERSION_4, POLL_OPTION, "attempts=1");
-                RemotingClientProcess young = cluster.remotingClient(VERSION_5, POLL_OPTION, "attempts=1")) {
+        try (RemotingClientProcess sender =
+                        cluster.remotingClient(VERSION_4, ROUTE_POLL_INTERVAL_OPTION, SEND_INTERVAL_OPTION);
+                RemotingClientProcess old =
+                        cluster.remotingClient(VERSION_4, ROUTE_POLL_INTERVAL_OPTION, "attempts=1");
+                RemotingClientProcess young =
+                        cluster.remotingClient(VERSION_5, ROUTE_POLL_INTERVAL_OPTION, "attempts=1")) {
             old.request("consuming", "consume", "kill-poison", "kill-poison");
             young.request("consuming", "consume", "kill-poison", "kill-poison");
             young.request("consuming", "consume", "kill-questions", "kill-questions");
@@ -175,7 +178,7 @@ class RemotingApplicationsIT {
     void sendingBroadcastingFilteringAndDelayedDeliverySurviveAFollowerKill(TestCluster cluster) {
         String topic = "classic-all";
         cluster.runCli("topic", "create", topic, "--queues", "2");
-        try (RemotingClientProcess sender = cluster.remotingClient(VERSION_5, PAUSE_OPTION, "tls=true");
+        try (RemotingClientProcess sender = cluster.remotingClient(VERSION_5, SEND_INTERVAL_OPTION, "tls=true");
                 RemotingClientProcess one = cluster.remotingClient(VERSION_4, "broadcast=true");
                 RemotingClientProcess two = cluster.remotingClient(VERSION_5, "broadcast=true")) {
             one.request("consuming", "consume", topic, topic);
@@ -220,21 +223,21 @@ class RemotingApplicationsIT {
         String topic = "classic-seen";
         String secret = cluster.createUser("classic-operator", "--superuser");
         Tool mqadmin =
-                words -> RemotingClientProcess.mqadmin(cluster.replicaAddress(1), "classic-operator", secret, words);
+                words -> RemotingClientProcess.runMqadmin(cluster.replicaAddress(1), "classic-operator", secret, words);
         cluster.runCli("topic", "create", topic, "--queues", "1");
         try (RemotingClientProcess client = cluster.remotingClient(VERSION_4)) {
             client.request("sent", "send", "classic-senders", topic, "paid", "k", "one");
             client.request("consuming", "consume", topic, topic, "paid");
-            client.await("got");
+            client.awaitResponse("got");
 
             assertThat(mqadmin.run("topicList")).contains(topic);
-            assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-operator", secret, "topicList"))
+            assertThat(RemotingClientProcess.runMqadmin(cluster.endpoints(), "classic-operator", secret, "topicList"))
                     .contains("addresses of replicas");
             assertThat(mqadmin.run("clusterList")).containsPattern("argosy +g1 +0 ");
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(mqadmin.run("consumerProgress", "-g", topic, "-s", "true"))
                             .containsPattern(topic + " +g1 +0 +1 +1 +\\d+\\.\\d+"));
-            assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "", "", "consumerProgress", "-g", topic))
+            assertThat(RemotingClientProcess.runMqadmin(cluster.endpoints(), "", "", "consumerProgress", "-g", topic))
                     .doesNotContain("Diff Total")
                     .contains("user");
             assertThat(mqadmin.run("consumerConnection", "-g", topic)).contains("V4_9_8", "paid");

@@ -36,9 +36,9 @@ final class RemotingClientProcess implements AutoCloseable {
 
     private final String description;
     private final Process process;
-    private final Writer commands;
+    private final Writer commandWriter;
     private final LinkedBlockingDeque<List<String>> responses = new LinkedBlockingDeque<>();
-    private final Queue<Line> allLines = new ConcurrentLinkedQueue<>();
+    private final Queue<Line> outputLines = new ConcurrentLinkedQueue<>();
 
     /** An output line and the time at which it was read. */
     record Line(List<String> fields, long receivedNanos) {
@@ -53,7 +53,7 @@ final class RemotingClientProcess implements AutoCloseable {
     private RemotingClientProcess(String description, Process process) {
         this.description = description;
         this.process = process;
-        this.commands = process.outputWriter(StandardCharsets.UTF_8);
+        this.commandWriter = process.outputWriter(StandardCharsets.UTF_8);
         Thread reader = new Thread(this::readOutput, "classic client");
         reader.setDaemon(true);
         reader.start();
@@ -78,15 +78,15 @@ final class RemotingClientProcess implements AutoCloseable {
                     new ProcessBuilder(command)
                             .redirectError(ProcessBuilder.Redirect.DISCARD)
                             .start());
-            client.await("ready");
+            client.awaitResponse("ready");
             return client;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Runs {@code mqadmin} 4.9.8 with an operator's credentials, and returns its output. */
-    static String mqadmin(String servers, String accessKey, String secretKey, String... arguments) {
+    /** Runs {@code runMqadmin} 4.9.8 with an operator's credentials, and returns its output. */
+    static String runMqadmin(String servers, String accessKey, String secretKey, String... arguments) {
         Path home = TestCluster.workPath("mqadmin");
         List<String> command = javaCommand(
                 "-Drocketmq.home.dir=" + home,
@@ -198,7 +198,7 @@ final class RemotingClientProcess implements AutoCloseable {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (line.startsWith("> ")) { // Its library prints, too.
                     List<String> words = List.of(line.substring(2).split("\t", -1));
-                    allLines.add(new Line(words, System.nanoTime()));
+                    outputLines.add(new Line(words, System.nanoTime()));
                     responses.add(words);
                 }
             }
@@ -209,24 +209,24 @@ final class RemotingClientProcess implements AutoCloseable {
 
     void sendCommand(String... words) {
         try {
-            commands.write(String.join("\t", words) + "\n");
-            commands.flush();
+            commandWriter.write(String.join("\t", words) + "\n");
+            commandWriter.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(description + " does not run any more", e);
         }
     }
 
     /** The next line that begins with the word; those before it are dropped. */
-    List<String> await(String word) {
-        return await(line -> line.get(0).equals(word), word);
+    List<String> awaitResponse(String word) {
+        return awaitResponse(line -> line.get(0).equals(word), word);
     }
 
-    List<String> await(Predicate<List<String>> wanted, String name) {
-        return await(wanted, name, new ArrayList<>());
+    List<String> awaitResponse(Predicate<List<String>> wanted, String name) {
+        return awaitResponse(wanted, name, new ArrayList<>());
     }
 
     /** @param others receives the lines that precede the wanted line */
-    private List<String> await(Predicate<List<String>> wanted, String name, List<List<String>> others) {
+    private List<String> awaitResponse(Predicate<List<String>> wanted, String name, List<List<String>> others) {
         long endNanos = System.nanoTime() + TIMEOUT.toNanos();
         try {
             while (true) {
@@ -248,7 +248,7 @@ final class RemotingClientProcess implements AutoCloseable {
     /** Returns all output lines that start with these fields. */
     List<Line> linesStartingWith(String... first) {
         List<String> begin = List.of(first);
-        return allLines.stream()
+        return outputLines.stream()
                 .filter(line -> line.fields().size() >= begin.size()
                         && line.fields().subList(0, begin.size()).equals(begin))
                 .toList();
@@ -262,13 +262,14 @@ final class RemotingClientProcess implements AutoCloseable {
     }
 
     /**
-     * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
+     * Sends a command and returns its response. All other lines remain for {@link #awaitResponse}, because a consumer can print
      * a message before the producer prints the response to the send.
      */
     synchronized List<String> request(String response, String... words) {
         sendCommand(words);
         List<List<String>> others = new ArrayList<>();
-        List<String> line = await(fields -> List.of(response, "failed").contains(fields.get(0)), response, others);
+        List<String> line =
+                awaitResponse(fields -> List.of(response, "failed").contains(fields.get(0)), response, others);
         for (int i = others.size() - 1; i >= 0; i--) {
             responses.addFirst(others.get(i));
         }

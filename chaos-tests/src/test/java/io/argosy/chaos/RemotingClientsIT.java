@@ -36,24 +36,24 @@ class RemotingClientsIT {
 
     // The tests share these processes. Each producer and consumer in them has its own connections.
     @AutoClose
-    private static RemotingClientProcess v4;
+    private static RemotingClientProcess v4Client;
 
     @AutoClose
-    private static RemotingClientProcess v5;
+    private static RemotingClientProcess v5Client;
 
     @AutoClose
-    private static RemotingClientProcess v4AtReplicaWithOneRetry;
+    private static RemotingClientProcess v4DirectClientWithOneRetry;
 
     @AutoClose
-    private static RemotingClientProcess v5AtReplicaWithTls;
+    private static RemotingClientProcess v5DirectClientWithTls;
 
     @BeforeAll
     static void startClients(TestCluster shared) {
         cluster = shared;
-        v4 = cluster.remotingClient(VERSION_4);
-        v5 = cluster.remotingClient(VERSION_5);
-        v4AtReplicaWithOneRetry = RemotingClientProcess.start(VERSION_4, cluster.replicaAddress(1), "attempts=1");
-        v5AtReplicaWithTls = RemotingClientProcess.start(VERSION_5, cluster.replicaAddress(2), "tls=true");
+        v4Client = cluster.remotingClient(VERSION_4);
+        v5Client = cluster.remotingClient(VERSION_5);
+        v4DirectClientWithOneRetry = RemotingClientProcess.start(VERSION_4, cluster.replicaAddress(1), "attempts=1");
+        v5DirectClientWithTls = RemotingClientProcess.start(VERSION_5, cluster.replicaAddress(2), "tls=true");
     }
 
     /** Waits for a consumer group's delivery with this index, and returns its fields. */
@@ -68,18 +68,18 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void remotingAndGrpcClientsReadEachOthersMessages() {
         cluster.runCli("topic", "create", "classic-mixed");
-        List<String> sent = v4.request("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
-        assertThat(v4.request("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
-        v5AtReplicaWithTls.request("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
-        v5AtReplicaWithTls.request("sent", "batch", "p", "classic-mixed", "one", "two");
+        List<String> sent = v4Client.request("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
+        assertThat(v4Client.request("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
+        v5DirectClientWithTls.request("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
+        v5DirectClientWithTls.request("sent", "batch", "p", "classic-mixed", "one", "two");
         cluster.runCli("produce", "classic-mixed", "-m", "from argosy");
 
-        v4.request("consuming", "consume", "classic-old", "classic-mixed");
-        v5AtReplicaWithTls.request("consuming", "consume", "classic-young", "classic-mixed", "a");
+        v4Client.request("consuming", "consume", "classic-old", "classic-mixed");
+        v5DirectClientWithTls.request("consuming", "consume", "classic-young", "classic-mixed", "a");
         await().untilAsserted(() -> {
-            assertThat(v4.receivedBodies("classic-old"))
+            assertThat(v4Client.receivedBodies("classic-old"))
                     .containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
-            assertThat(v5AtReplicaWithTls.receivedBodies("classic-young")).containsExactly("from 4", "from 4");
+            assertThat(v5DirectClientWithTls.receivedBodies("classic-young")).containsExactly("from 4", "from 4");
         });
         assertThat(cluster.runCli("consume", "classic-mixed", "--group", "official", "--count", "6"))
                 .contains("from 4", "from 5", "two", "from argosy");
@@ -90,9 +90,9 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void failedMessageIsRedeliveredAndThenDeadLettered() {
         String group = "classic-fails" + "-".repeat(ResourceNames.GROUP_CHARS_MAX - "classic-fails".length());
-        RemotingClientProcess client = v4AtReplicaWithOneRetry;
+        RemotingClientProcess client = v4DirectClientWithOneRetry;
         client.request("consuming", "consume", group, "classic-fails");
-        v4.request("sent", "send", "p", "classic-fails", "a", "k", "poison");
+        v4Client.request("sent", "send", "p", "classic-fails", "a", "k", "poison");
 
         assertThat(awaitDelivery(client, group, 0)).contains("times=0");
         assertThat(awaitDelivery(client, group, 1)).contains("times=1", "topic=classic-fails");
@@ -103,23 +103,23 @@ class RemotingClientsIT {
     /** During a migration, gRPC consumers read the topic while one remoting consumer reads the remaining retries. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void retryOnlyConsumerDoesNotBlockGrpcConsumersOfTheTopic() {
+    void remotingConsumerOfTheRetryTopicDoesNotBlockGrpcConsumers() {
         String group = "classic-moved";
         String retries = ResourceNames.RETRY_PREFIX + group;
         cluster.runCli("topic", "create", group, "--queues", "1");
-        v4.request("consuming", "consume", group, group);
-        v4.request("sent", "send", "p", group, "a", "k", "poison");
-        assertThat(awaitDelivery(v4, group, 0)).contains("times=0");
+        v4Client.request("consuming", "consume", group, group);
+        v4Client.request("sent", "send", "p", group, "a", "k", "poison");
+        assertThat(awaitDelivery(v4Client, group, 0)).contains("times=0");
         await().untilAsserted(() ->
                 assertThat(cluster.runCli("timer", "list", retries)).contains(retries));
-        v4.request("left", "leave", group);
+        v4Client.request("left", "leave", group);
 
-        v5.request("consuming", "consume", group, retries);
+        v5Client.request("consuming", "consume", group, retries);
         cluster.runCli("produce", group, "-m", "new");
 
         assertThat(cluster.runCli("consume", group, "--group", group, "--count", "1"))
                 .contains("new");
-        assertThat(awaitDelivery(v5, group, 0))
+        assertThat(awaitDelivery(v5Client, group, 0))
                 .contains("poison", "topic=" + group)
                 .doesNotContain("times=0");
         assertThat(cluster.runCli("group", "describe", group)).contains(retries);
@@ -131,7 +131,7 @@ class RemotingClientsIT {
     void queuesAreRebalancedWhenAConsumerIsKilled() {
         cluster.runCli("topic", "create", "classic-shared", "--queues", "4");
         try (RemotingClientProcess killed = cluster.remotingClient(VERSION_5)) {
-            v4.request("consuming", "consume", "classic-shared", "classic-shared");
+            v4Client.request("consuming", "consume", "classic-shared", "classic-shared");
             killed.request("consuming", "consume", "classic-shared", "classic-shared");
             await().until(() -> {
                 sendToEachQueue("m");
@@ -141,13 +141,13 @@ class RemotingClientsIT {
             killed.kill();
             sendToEachQueue("last");
 
-            await().until(() -> consumedQueueCount(v4, "last") == 4);
+            await().until(() -> consumedQueueCount(v4Client, "last") == 4);
         }
     }
 
     private static void sendToEachQueue(String body) {
         for (int queue = 0; queue < 4; queue++) {
-            v4.request("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body);
+            v4Client.request("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body);
         }
     }
 
@@ -163,38 +163,38 @@ class RemotingClientsIT {
     void killedProducersTransactionIsResolvedByAnotherGroupMember() {
         cluster.runCli("topic", "create", "classic-tx");
         try (RemotingClientProcess first = cluster.remotingClient(VERSION_4)) {
-            v4.request("consuming", "consume", "classic-tx", "classic-tx");
+            v4Client.request("consuming", "consume", "classic-tx", "classic-tx");
             first.request("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
-            assertThat(awaitDelivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
-            v5.request("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
+            assertThat(awaitDelivery(v4Client, "classic-tx", 0).get(2)).isEqualTo("at once");
+            v5Client.request("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
             first.request("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
 
             first.kill();
 
-            assertThat(awaitDelivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
-            await().until(() -> !v5.linesStartingWith("checked", "later").isEmpty());
+            assertThat(awaitDelivery(v4Client, "classic-tx", 1).get(2)).isEqualTo("later");
+            await().until(() -> !v5Client.linesStartingWith("checked", "later").isEmpty());
         }
     }
 
     /** {@link FlinkSinkIT} adds a full checkpoint interval and a failover. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void recordsOfFlinksSinkAreNeitherCheckedNorDeliveredBeforeTheCheckpoint() {
+    void flinkSinkTransactionsStayPendingUntilTheCheckpoint() {
         String topic = "classic-flink";
         cluster.runCli("topic", "create", topic, "--queues", "2");
-        v4.request("consuming", "consume", topic, topic);
+        v4Client.request("consuming", "consume", topic, topic);
         try (RemotingClientProcess sink = cluster.remotingClient(RemotingClientProcess.FLINK_SINK)) {
             sink.request("done", "write", topic, "first");
             sink.request("done", "write", topic, "second");
             // The check of this later message shows that the broker could have checked the records.
             sink.request("done", "unprotected", topic, "control");
-            assertThat(sink.await("checked")).containsExactly("checked", "control");
-            assertThat(v4.receivedBodies(topic)).isEmpty();
+            assertThat(sink.awaitResponse("checked")).containsExactly("checked", "control");
+            assertThat(v4Client.receivedBodies(topic)).isEmpty();
 
             sink.request("done", "checkpoint");
 
-            await().untilAsserted(
-                            () -> assertThat(v4.receivedBodies(topic)).containsExactlyInAnyOrder("first", "second"));
+            await().untilAsserted(() ->
+                    assertThat(v4Client.receivedBodies(topic)).containsExactlyInAnyOrder("first", "second"));
         }
     }
 
@@ -234,25 +234,25 @@ class RemotingClientsIT {
     /** One group has consumers of one kind after those of the other, and each message is read by one of them. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void messageIsIdenticalForEveryProducerAndConsumerProtocolEvenInAMixedGroup() throws Exception {
+    void messageIsIdenticalAcrossAllProducerAndConsumerProtocols() throws Exception {
         String topic = "classic-pairs";
         cluster.runCli("topic", "create", topic, "--queues", "1");
         RocketMqClientFactory official = cluster.grpcClient();
         try (Producer producer = official.producer(topic)) {
-            v4.request("consuming", "consume", topic, topic);
-            sendWithAllFields(v5, topic);
+            v4Client.request("consuming", "consume", topic, topic);
+            sendWithAllFields(v5Client, topic);
             producer.send(grpcMessage(topic));
             for (int i = 0; i < 2; i++) {
-                assertThat(awaitDelivery(v4, topic, i))
+                assertThat(awaitDelivery(v4Client, topic, i))
                         .contains(
                                 "tags=red",
                                 "keys=k1 k2",
                                 "body=" + HexFormat.of().formatHex(BODY),
                                 "own=" + new TreeMap<>(PROPERTIES));
             }
-            v4.request("left", "leave", topic);
+            v4Client.request("left", "leave", topic);
 
-            sendWithAllFields(v5, topic);
+            sendWithAllFields(v5Client, topic);
             producer.send(grpcMessage(topic));
             try (SimpleConsumer consumer = official.simpleConsumer(topic, topic, Duration.ofSeconds(2))) {
                 List<MessageView> received = receive(consumer, 2);
@@ -264,9 +264,9 @@ class RemotingClientsIT {
                 });
             }
 
-            v5.request("sent", "send", "p", topic, "a", "k", "for the next one");
-            v5.request("consuming", "consume", topic, topic);
-            assertThat(awaitDelivery(v5, topic, 0).get(2)).isEqualTo("for the next one");
+            v5Client.request("sent", "send", "p", topic, "a", "k", "for the next one");
+            v5Client.request("consuming", "consume", topic, topic);
+            assertThat(awaitDelivery(v5Client, topic, 0).get(2)).isEqualTo("for the next one");
         }
     }
 
@@ -274,9 +274,9 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void replyReachesTheRequestingClient() {
         cluster.runCli("topic", "create", "classic-questions");
-        v5AtReplicaWithTls.request("consuming", "consume", "classic-answers", "classic-questions");
+        v5DirectClientWithTls.request("consuming", "consume", "classic-answers", "classic-questions");
 
-        assertThat(v4AtReplicaWithOneRetry.request("answered", "request", "p", "classic-questions", "why"))
+        assertThat(v4DirectClientWithOneRetry.request("answered", "request", "p", "classic-questions", "why"))
                 .containsExactly("answered", "answer to why");
     }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @LongRun
 class RemotingLeaderLossIT {
 
-    private static final int KILLS = 5;
+    private static final int LEADER_KILLS = 5;
 
     /** The clients' own default timeout. */
     private static final String[] SETTINGS = {"timeout=3000"};
@@ -49,7 +49,7 @@ class RemotingLeaderLossIT {
             sender.request("loading", "load", "plain", "p", NORMAL_TOPIC);
             sender.request("loading", "load", "ordered", "p", ORDERED_TOPIC);
             decider.request("loading", "load", "transaction", "tx", TRANSACTION_TOPIC);
-            for (int kill = 0; kill < KILLS; kill++) {
+            for (int kill = 0; kill < LEADER_KILLS; kill++) {
                 awaitMoreAcks(sender, NORMAL_TOPIC);
                 awaitMoreAcks(sender, ORDERED_TOPIC);
                 awaitMoreAcks(decider, TRANSACTION_TOPIC);
@@ -58,7 +58,7 @@ class RemotingLeaderLossIT {
                 awaitMoreAcks(sender, NORMAL_TOPIC);
                 awaitMoreAcks(sender, ORDERED_TOPIC);
                 awaitMoreAcks(decider, TRANSACTION_TOPIC);
-                if (kill + 1 < KILLS) {
+                if (kill + 1 < LEADER_KILLS) {
                     awaitAllReceived(reader, "loss-push", ackedBodies(sender, NORMAL_TOPIC));
                 }
                 cluster.restart(leader);

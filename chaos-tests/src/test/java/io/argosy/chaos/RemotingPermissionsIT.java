@@ -11,18 +11,18 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Classic clients and {@code mqadmin} with access keys, on a cluster with users. */
+/** Classic clients and {@code runMqadmin} with access keys, on a cluster with users. */
 @ExtendWith(SharedCluster.class)
 class RemotingPermissionsIT {
 
     private static TestCluster cluster;
-    private static String admin;
+    private static String adminSecret;
     private static String shopUserSecret;
 
     @BeforeAll
     static void enableAccessControl(TestCluster shared) throws IOException {
         cluster = shared;
-        admin = cluster.createUser("classic-admin", "--superuser");
+        adminSecret = cluster.createUser("classic-admin", "--superuser");
         shopUserSecret = cluster.createUser("classic-shop");
         cluster.runCli("acl", "grant", "classic-shop", "publish", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "topic:rights*");
@@ -54,7 +54,7 @@ class RemotingPermissionsIT {
             awaitReceived(client, "rights-first", 4);
             for (RemotingClientProcess rejected : List.of(stranger, liar)) {
                 rejected.sendCommand("send", "p", "rights", "a", "k", "refused");
-                assertThat(rejected.await("failed").toString()).contains("No route info of this topic");
+                assertThat(rejected.awaitResponse("failed").toString()).contains("No route info of this topic");
             }
 
             cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-second");
@@ -67,13 +67,13 @@ class RemotingPermissionsIT {
         await().until(() -> client.linesStartingWith("got", group).size() == count);
     }
 
-    private static String mqadmin(String... arguments) {
-        return RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-admin", admin, arguments);
+    private static String runMqadmin(String... arguments) {
+        return RemotingClientProcess.runMqadmin(cluster.endpoints(), "classic-admin", adminSecret, arguments);
     }
 
     @Test
     void operatorCreatesATopicWithMqadmin() {
-        assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-created", "-r", "3", "-w", "3"))
+        assertThat(runMqadmin("updateTopic", "-c", "argosy", "-t", "rights-created", "-r", "3", "-w", "3"))
                 .contains("success");
 
         assertThat(cluster.runCli("topic", "describe", "rights-created")).containsPattern("g1 +3 ");
@@ -83,14 +83,14 @@ class RemotingPermissionsIT {
     @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
         String[] forbidden = {"updateTopic", "-c", "argosy", "-t", "not-granted"};
-        assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-shop", shopUserSecret, forbidden))
+        assertThat(RemotingClientProcess.runMqadmin(cluster.endpoints(), "classic-shop", shopUserSecret, forbidden))
                 .contains("permission");
-        assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "2", "-w", "2"))
+        assertThat(runMqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "2", "-w", "2"))
                 .contains("success");
-        assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "4", "-w", "4"))
+        assertThat(runMqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "4", "-w", "4"))
                 .contains("success");
         assertThat(cluster.runCli("topic", "describe", "rights-tools")).containsPattern("g1 +4 ");
-        assertThat(mqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-first", "-r", "3"))
+        assertThat(runMqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-first", "-r", "3"))
                 .contains("success");
         assertThat(cluster.runCli("group", "describe", "rights-first")).contains("4 attempts");
 
@@ -104,12 +104,12 @@ class RemotingPermissionsIT {
                 assertThat(client.request("seen", "view", "p", "rights-tools", either))
                         .containsExactly("seen", "find me", "order-7");
             }
-            assertThat(mqadmin("queryMsgByKey", "-t", "rights-tools", "-k", "order-7"))
+            assertThat(runMqadmin("queryMsgByKey", "-t", "rights-tools", "-k", "order-7"))
                     .contains(id);
-            assertThat(mqadmin("queryMsgByUniqueKey", "-t", "rights-tools", "-i", id))
+            assertThat(runMqadmin("queryMsgByUniqueKey", "-t", "rights-tools", "-i", id))
                     .contains("order-7");
 
-            assertThat(mqadmin("resetOffsetByTime", "-g", "rights-first", "-t", "rights-tools", "-s", "0"))
+            assertThat(runMqadmin("resetOffsetByTime", "-g", "rights-first", "-t", "rights-tools", "-s", "0"))
                     .contains("rollback consumer offset");
 
             awaitReceived(client, "rights-first", 2);
@@ -117,12 +117,13 @@ class RemotingPermissionsIT {
             cluster.runCli("group", "seek", "rights-first", "rights-tools", "--to-earliest");
             awaitReceived(client, "rights-first", 3);
         }
-        mqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-unused", "-s", "false");
+        runMqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-unused", "-s", "false");
         assertThat(cluster.runCli("group", "describe", "rights-unused")).contains("paused until");
-        assertThat(mqadmin("deleteSubGroup", "-c", "argosy", "-g", "rights-unused"))
+        assertThat(runMqadmin("deleteSubGroup", "-c", "argosy", "-g", "rights-unused"))
                 .contains("success")
                 .doesNotContain("failed");
-        assertThat(mqadmin("deleteTopic", "-c", "argosy", "-t", "rights-tools")).contains("success");
+        assertThat(runMqadmin("deleteTopic", "-c", "argosy", "-t", "rights-tools"))
+                .contains("success");
         assertThat(cluster.cliResult("topic", "describe", "rights-tools").exitCode())
                 .isNotZero();
     }

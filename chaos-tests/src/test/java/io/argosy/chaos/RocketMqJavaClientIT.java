@@ -50,7 +50,7 @@ class RocketMqJavaClientIT {
     private static final int MESSAGES = LongRun.ENABLED ? 300 : 48;
 
     /** Tests that kill the leader hold this lock exclusively. */
-    private static final String LEADER_LOCK = "leader";
+    private static final String LEADER_KILL_RESOURCE_LOCK = "leader";
 
     private static TestCluster cluster;
 
@@ -61,7 +61,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
         RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent = send(client, "simple-tls", MESSAGES);
@@ -72,7 +72,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
         Set<String> sent = send(TestCluster.grpcClient(cluster.replicaAddress(1), false), "simple-plain", MESSAGES);
 
@@ -84,7 +84,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
     void pushConsumerReceivesEverything() throws Exception {
         RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent = send(client, "push", MESSAGES);
@@ -119,7 +119,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
     void argosyBatchesArriveAsSingleMessagesWithAnyCompression() throws Exception {
         for (Compression compression : Compression.values()) {
             String topic = "batches-" + compression;
@@ -137,7 +137,7 @@ class RocketMqJavaClientIT {
     }
 
     @Test
-    @ResourceLock(LEADER_LOCK)
+    @ResourceLock(LEADER_KILL_RESOURCE_LOCK)
     void filtersApplyAcrossALeaderKill() throws Exception {
         sendBatched("filters", Compression.NONE, 2 * MESSAGES);
         RocketMqClientFactory client = cluster.grpcClient();
@@ -200,7 +200,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
     void unackedMessageIsRedeliveredWithTheNextAttempt() throws Exception {
         RocketMqClientFactory client = cluster.grpcClient();
         send(client, "redelivery", 1);
@@ -219,7 +219,7 @@ class RocketMqJavaClientIT {
     }
 
     @Test
-    @ResourceLock(LEADER_LOCK)
+    @ResourceLock(LEADER_KILL_RESOURCE_LOCK)
     void allAcknowledgedMessagesAreReceivedDespiteALeaderKill() throws Exception {
         RocketMqClientFactory client = cluster.grpcClient();
         cluster.runCli("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
@@ -271,7 +271,7 @@ class RocketMqJavaClientIT {
     }
 
     @Test
-    @ResourceLock(LEADER_LOCK)
+    @ResourceLock(LEADER_KILL_RESOURCE_LOCK)
     @LongRun
     void noSendFailsInAFailoverWithTheDefaultRequestTimeout() throws Exception {
         sendAcrossFailover(TestCluster.grpcClientWithDefaultTimeout(cluster.endpoints()), "kill-default", () -> 0);

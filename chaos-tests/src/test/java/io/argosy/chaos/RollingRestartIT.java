@@ -29,7 +29,7 @@ class RollingRestartIT {
     private static final String FIFO_TOPIC = "rolling-fifo";
 
     private final List<ClientException> grpcFailures = new CopyOnWriteArrayList<>();
-    private final AtomicInteger grpcRounds = new AtomicInteger();
+    private final AtomicInteger completedGrpcSendRounds = new AtomicInteger();
     private volatile boolean finished;
 
     @Test
@@ -93,20 +93,21 @@ class RollingRestartIT {
         await().forever().pollInterval(Duration.ofMillis(100)).until(() -> {
             try {
                 producer.send(RocketMqClientFactory.message(TOPIC, "order"));
-                producer.send(RocketMqClientFactory.message(FIFO_TOPIC, "key" + grpcRounds.get(), "order"));
+                producer.send(
+                        RocketMqClientFactory.message(FIFO_TOPIC, "key" + completedGrpcSendRounds.get(), "order"));
             } catch (ClientException e) {
                 grpcFailures.add(e);
             }
-            grpcRounds.incrementAndGet();
+            completedGrpcSendRounds.incrementAndGet();
             return finished;
         });
     }
 
     private void awaitProgress(RemotingClientProcess remoting, SteadyLoad argosy) {
         int remotingBefore = remoting.linesStartingWith("acked").size();
-        int grpcBefore = grpcRounds.get();
+        int grpcBefore = completedGrpcSendRounds.get();
         argosy.awaitProgress();
-        await().until(() ->
-                remoting.linesStartingWith("acked").size() > remotingBefore + 10 && grpcRounds.get() > grpcBefore + 10);
+        await().until(() -> remoting.linesStartingWith("acked").size() > remotingBefore + 10
+                && completedGrpcSendRounds.get() > grpcBefore + 10);
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  */
 final class SharedCluster implements BeforeAllCallback, ParameterResolver {
 
-    private static final String KEY = "cluster";
+    private static final String EXTENSION_STORE_KEY = "cluster";
     private static final Namespace NAMESPACE = Namespace.create(SharedCluster.class);
 
     /** JUnit would report a failed assumption in {@link #resolveParameter} as an error. */
@@ -33,7 +33,7 @@ final class SharedCluster implements BeforeAllCallback, ParameterResolver {
     @Override
     public TestCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
         TestCluster cluster = context.getStore(StoreScope.LAUNCHER_SESSION, NAMESPACE)
-                .computeIfAbsent(KEY, key -> TestCluster.start("shared"), TestCluster.class);
+                .computeIfAbsent(EXTENSION_STORE_KEY, key -> TestCluster.start("shared"), TestCluster.class);
         // The previous class may have killed servers.
         cluster.startStoppedServers();
         return cluster;
@@ -48,7 +48,7 @@ final class SharedCluster implements BeforeAllCallback, ParameterResolver {
     /** Stops the shared cluster if it runs. The next class that needs it gets a new one. */
     static void stop(ExtensionContext context) {
         TestCluster cluster =
-                context.getStore(StoreScope.LAUNCHER_SESSION, NAMESPACE).remove(KEY, TestCluster.class);
+                context.getStore(StoreScope.LAUNCHER_SESSION, NAMESPACE).remove(EXTENSION_STORE_KEY, TestCluster.class);
         if (cluster != null) {
             cluster.close();
         }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class SideBySideFilesTest {
 
     @Test
-    void everySetterIsUsedByAScenarioOrListedAsClientSide() throws IOException {
+    void everyRocketMqClientSetterIsTestedOrListedAsClientSideOnly() throws IOException {
         Set<String> unused = new TreeSet<>();
         Set<String> used = new HashSet<>();
         for (String version : Observations.CLIENT_VERSIONS) {
@@ -82,14 +82,14 @@ class SideBySideFilesTest {
         assertGuideUpToDate(
                 "guides/migrate-from-rocketmq.md",
                 formatDifferencesTable(
-                        "| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::englishCells));
+                        "| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::englishTableCells));
     }
 
     @Test
     void chineseGuideShowsTheDifferences() throws IOException {
         assertGuideUpToDate(
                 "zh/guides/migrate-from-rocketmq.md",
-                formatDifferencesTable("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chineseCells));
+                formatDifferencesTable("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chineseTableCells));
     }
 
     private static String formatDifferencesTable(
@@ -105,7 +105,7 @@ class SideBySideFilesTest {
 
     private static void assertGuideUpToDate(String name, String table) throws IOException {
         Path page = Path.of("../docs", name);
-        String expected = ConfigDocsGenerator.withSection(Files.readString(page), "differences", table);
+        String expected = ConfigDocsGenerator.replaceMarkedSection(Files.readString(page), "differences", table);
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(page, expected);
         }

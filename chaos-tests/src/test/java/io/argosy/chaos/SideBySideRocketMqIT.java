@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class SideBySideRocketMqIT {
 
-    private static final String HEADER =
+    private static final String GENERATED_FILE_HEADER =
             "# Written by SideBySideRocketMqIT from a run against Apache RocketMQ 5.3.3. Do not edit.";
 
     @Test
@@ -64,8 +64,8 @@ class SideBySideRocketMqIT {
                 .overriddenBy(observed)
                 .lines());
         lines.sort(Comparator.comparing(Observations::scenarioOf));
-        lines.add(0, HEADER);
-        Files.write(Observations.recordFile(version), lines);
+        lines.add(0, GENERATED_FILE_HEADER);
+        Files.write(Observations.recordedObservationsFile(version), lines);
     }
 
     private static boolean hasNetworkNamespaces() throws IOException, InterruptedException {

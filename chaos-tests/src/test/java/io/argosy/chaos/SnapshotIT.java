@@ -23,7 +23,7 @@ class SnapshotIT {
 
     private static final String TOPIC = "snapshots";
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final String FILLER = "x".repeat(8000);
+    private static final String BODY_PADDING = "x".repeat(8000);
 
     /** Small files, and a log that is soon too large. */
     private static final Map<String, String> SETTINGS = Map.of(
@@ -98,8 +98,8 @@ class SnapshotIT {
         try (RawGrpcClient client =
                 new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElse(1)), "snapshot-client")) {
             for (int i = from; i < to; i++) {
-                Message message =
-                        RawGrpcClient.message(TOPIC, "ID" + i, i + "-" + FILLER).build();
+                Message message = RawGrpcClient.message(TOPIC, "ID" + i, i + "-" + BODY_PADDING)
+                        .build();
                 // A log that fills faster than it is trimmed rejects messages until the next retention check.
                 await("message " + i + " is taken")
                         .atMost(TIMEOUT)

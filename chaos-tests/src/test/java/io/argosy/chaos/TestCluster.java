@@ -109,7 +109,7 @@ final class TestCluster extends ProcessCluster {
 
     @Override
     public TestCluster withEnvironment(Map<String, String> otherEnvironment) {
-        return new TestCluster(directory(), reservation, nodes(), featureLevelMin, otherEnvironment);
+        return new TestCluster(directory(), reservation, replicaCount(), featureLevelMin, otherEnvironment);
     }
 
     @Override
@@ -127,7 +127,9 @@ final class TestCluster extends ProcessCluster {
     /** Like {@link #start()}, but runs no script if all servers are running. */
     void startStoppedServers() {
         if (!isListening(reservation.ports().namesrv())
-                || !IntStream.rangeClosed(1, nodes()).map(this::replicaPort).allMatch(TestCluster::isListening)) {
+                || !IntStream.rangeClosed(1, replicaCount())
+                        .map(this::replicaPort)
+                        .allMatch(TestCluster::isListening)) {
             super.start();
         }
         awaitReady();
@@ -148,7 +150,7 @@ final class TestCluster extends ProcessCluster {
     void awaitReady() {
         HostPort nameServer = reservation.ports().namesrvAt(0);
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            List<ReplicaState> running = IntStream.rangeClosed(1, nodes())
+            List<ReplicaState> running = IntStream.rangeClosed(1, replicaCount())
                     .filter(replica -> isListening(replicaPort(replica)))
                     .mapToObj(this::state)
                     .toList();

@@ -78,7 +78,7 @@ class UndeleteIT {
                 loads.forEach(Load::awaitNextAck);
                 cluster.runCli("topic", "delete", TOPIC, "--yes");
                 loads.forEach(Load::awaitNextAck);
-                killLeaderThenAll(cluster);
+                killLeaderThenAllReplicas(cluster);
                 loads.forEach(Load::awaitNextAck);
                 cluster.runCli("topic", "undelete", TOPIC, "--replace");
                 loads.forEach(Load::awaitNextAck);
@@ -106,7 +106,7 @@ class UndeleteIT {
             assertThat(acknowledged).as("in the new topic").isNotEmpty();
             bodies(client, "orders-new").forEach(acknowledged::remove);
             assertThat(acknowledged).as("lost").isEmpty();
-            readUnderAnotherName(official, "orders-new");
+            consumeRenamedTopic(official, "orders-new");
         }
     }
 
@@ -114,12 +114,14 @@ class UndeleteIT {
         return Message.builder(TOPIC, body.getBytes(UTF_8));
     }
 
-    private static void killLeaderThenAll(TestCluster cluster) {
+    private static void killLeaderThenAllReplicas(TestCluster cluster) {
         int leader = cluster.awaitLeader();
         cluster.kill(leader);
         await().atMost(TIMEOUT).until(() -> cluster.leader().isPresent());
-        IntStream.rangeClosed(1, cluster.nodes()).filter(id -> id != leader).forEach(cluster::kill);
-        IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::restartWithoutWaiting);
+        IntStream.rangeClosed(1, cluster.replicaCount())
+                .filter(id -> id != leader)
+                .forEach(cluster::kill);
+        IntStream.rangeClosed(1, cluster.replicaCount()).forEach(cluster::restartWithoutWaiting);
         cluster.awaitReady();
         cluster.retryCli(TIMEOUT, "topic", "list", "--deleted");
     }
@@ -152,7 +154,7 @@ class UndeleteIT {
     }
 
     /** A RocketMQ gRPC client acknowledges under the topic name that the message carries. */
-    private static void readUnderAnotherName(RocketMqClientFactory official, String topic) throws Exception {
+    private static void consumeRenamedTopic(RocketMqClientFactory official, String topic) throws Exception {
         try (var consumer = official.simpleConsumer("late", topic, Duration.ofSeconds(2))) {
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ClientException.class)

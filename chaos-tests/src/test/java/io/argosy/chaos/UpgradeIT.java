@@ -220,7 +220,7 @@ class UpgradeIT {
     }
 
     @Test
-    void onlyForbiddenRequestsFailDuringRollingUpgradeFromFeatureLevel16AndSecretRotation() throws Exception {
+    void permissionsHoldDuringAnUpgradeFromFeatureLevel16AndSecretRotation() throws Exception {
         start(Release.LEVEL_16, "upgrade-16");
         raiseFeatureLevelTo(16);
         cluster.runCli("topic", "create", FORBIDDEN_TOPIC);
@@ -302,7 +302,7 @@ class UpgradeIT {
 
     @Test
     @LongRun
-    void nothingChangesForClientsWithoutUsersAndTls() throws Exception {
+    void anonymousPlaintextClientsKeepWorkingDuringARollingUpgrade() throws Exception {
         start(Release.LEVEL_7, "upgrade-open");
         try (Application shop = new Application(new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT))) {
             shop.awaitProgress();

@@ -30,7 +30,7 @@ class WipedDisksIT {
             await().during(Duration.ofSeconds(5)).until(() -> cluster.leader().isEmpty());
 
             cluster.runScript("kill", "all");
-            for (int replica = 1; replica <= cluster.nodes(); replica++) {
+            for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
                 RunDirectoryCleaner.delete(cluster.replicaDirectory(replica));
             }
 
@@ -44,7 +44,7 @@ class WipedDisksIT {
             }
 
             cluster.stop();
-            cluster.wipe();
+            cluster.wipeData();
             assertThat(cluster.replicaDirectory(1)).doesNotExist();
         }
     }

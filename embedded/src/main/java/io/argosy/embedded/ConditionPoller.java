@@ -23,7 +23,7 @@ final class ConditionPoller {
     }
 
     /** Polls until {@code check} returns no problem. After a timeout, the exception names the last problem. */
-    static void untilNoProblem(Supplier<Optional<String>> check) {
+    static void pollUntilCheckPasses(Supplier<Optional<String>> check) {
         AtomicReference<String> last = new AtomicReference<>("");
         await(() -> "the cluster to be ready (" + last.get() + ")", () -> {
             Optional<String> problem = check.get();

@@ -35,16 +35,16 @@ public final class DevBackup implements AutoCloseable {
             "For a new backup, restart with a higher limit and run 'argosy backup enable'";
 
     private final List<EmbeddedBrokerGroup> groups;
-    private final long limitBytes;
+    private final long backupSizeLimitBytes;
     private final Consumer<String> noticePrinter;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** The broker groups that are left alone until the next start, because their backup could not be enabled. */
-    private final Set<String> skippedGroups = new HashSet<>();
+    private final Set<String> groupsThatFailedToEnableBackup = new HashSet<>();
 
-    DevBackup(List<EmbeddedBrokerGroup> groups, long limitBytes, Consumer<String> noticePrinter) {
+    DevBackup(List<EmbeddedBrokerGroup> groups, long backupSizeLimitBytes, Consumer<String> noticePrinter) {
         this.groups = List.copyOf(groups);
-        this.limitBytes = limitBytes;
+        this.backupSizeLimitBytes = backupSizeLimitBytes;
         this.noticePrinter = noticePrinter;
         DaemonThreads.named("dev-backup").newThread(this::run).start();
     }
@@ -63,30 +63,30 @@ public final class DevBackup implements AutoCloseable {
         Broker broker = leader.broker();
         String group = leader.config().group();
         BackupState backup = broker.backupState();
-        if (backup.mode() == BackupState.Mode.ON && backup.progress().sizeBytes() > limitBytes) {
-            requestChange(leader, Action.DISABLE)
+        if (backup.mode() == BackupState.Mode.ON && backup.progress().sizeBytes() > backupSizeLimitBytes) {
+            requestBackupAction(leader, Action.DISABLE)
                     .filter(status -> status.getCode() == AdminCode.ADMIN_CODE_OK)
                     .ifPresent(status -> noticePrinter.accept("disabled the backup of " + group
                             + ", because it is larger than --backup-limit. Earlier times stay restorable. "
                             + NEW_BACKUP_HINT));
         } else if (backup.sinceMillis() == 0
-                && broker.hasAllFeatures()
+                && broker.isAtLatestFeatureLevel()
                 && !broker.isRemoved()
-                && !skippedGroups.contains(group)) {
-            Optional<String> problem = broker.node().status().logBytes() > limitBytes
+                && !groupsThatFailedToEnableBackup.contains(group)) {
+            Optional<String> problem = broker.node().status().logBytes() > backupSizeLimitBytes
                     ? Optional.of("its log is larger than --backup-limit. " + NEW_BACKUP_HINT)
-                    : requestChange(leader, Action.ENABLE)
+                    : requestBackupAction(leader, Action.ENABLE)
                             .filter(status -> status.getCode() != AdminCode.ADMIN_CODE_OK)
                             .map(AdminStatus::getMessage);
             problem.ifPresent(found -> {
-                skippedGroups.add(group);
+                groupsThatFailedToEnableBackup.add(group);
                 noticePrinter.accept("broker group " + group + " has no backup, because " + found);
             });
         }
     }
 
     /** Returns the broker's final response; empty if the next check must try again. */
-    private static Optional<AdminStatus> requestChange(EmbeddedBrokerGroup.Leader leader, Action action) {
+    private static Optional<AdminStatus> requestBackupAction(EmbeddedBrokerGroup.Leader leader, Action action) {
         var request = ChangeBackupRequest.newBuilder().setAction(action).setWindowMillis(RESTORE_WINDOW.toMillis());
         try {
             return Optional.of(new LocalAdminClient(leader.config())

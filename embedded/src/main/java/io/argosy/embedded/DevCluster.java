@@ -74,12 +74,12 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                     this == TESTS
                             ? RaftConfig.ElectionTiming.withLongTestTimeouts(replicas)
                             : RaftConfig.ElectionTiming.DEFAULT,
-                    LIMITS,
+                    REPLICATION_LIMITS,
                     new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()));
         }
     }
 
-    private static final RaftConfig.ReplicationLimits LIMITS = new RaftConfig.ReplicationLimits(
+    private static final RaftConfig.ReplicationLimits REPLICATION_LIMITS = new RaftConfig.ReplicationLimits(
             RaftConfig.ReplicationLimits.DEFAULT.batchBytesMax(),
             RaftConfig.ReplicationLimits.DEFAULT.inflightBytesMax(),
             64L << 20,
@@ -202,7 +202,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         this.hosts = hosts;
         this.lifecycle = lifecycle;
         newDevRestore(directory, ports).installRestoredData();
-        NamesrvConfig defaults = NamesrvConfig.local(secretFile);
+        NamesrvConfig defaults = NamesrvConfig.forEmbeddedServer(secretFile);
         lifecycle.add(
                 "name server",
                 Namesrv.start(new NamesrvConfig(
@@ -247,7 +247,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
     private List<String> brokerGroupNames(boolean removed) {
         return IntStream.rangeClosed(1, groups.size())
-                .filter(group -> groups.get(group - 1).isRemoved() == removed)
+                .filter(group -> groups.get(group - 1).isRemovedFromCluster() == removed)
                 .mapToObj(DevCluster::brokerGroupName)
                 .toList();
     }
@@ -276,7 +276,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         List<BrokerConfig> configs = new ArrayList<>();
         own.addresses().forEach((replica, addresses) -> {
             HostPort ops = hosts.listen(own.opsAddress(replica));
-            BrokerConfig config = BrokerConfig.local(
+            BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                             replica,
                             advertised,
                             ops,
@@ -329,7 +329,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                     directory + " has no backup: only times after the start of its backup can be restored");
         }
         newDevRestore(directory, ports).restoreTo(time, acceptedLosses, progress);
-        return directory.resolve(DevRestore.REPLACED_DIR);
+        return directory.resolve(DevRestore.PRE_RESTORE_DATA_DIR);
     }
 
     private static DevRestore newDevRestore(Path directory, DevPorts ports) {

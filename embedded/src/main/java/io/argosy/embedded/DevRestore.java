@@ -36,18 +36,18 @@ import java.util.stream.Stream;
 final class DevRestore {
 
     /** The subdirectory to which a restore moves the old replicas' data. */
-    static final String REPLACED_DIR = "before-restore";
+    static final String PRE_RESTORE_DATA_DIR = "before-restore";
 
     private static final String RESTORING_DIR = "restoring";
     private static final String RESTORED_DIR = "restored";
 
     private final Path directory;
-    private final Function<Path, List<BrokerConfig>> configs;
+    private final Function<Path, List<BrokerConfig>> replicaConfigsForDirectory;
 
-    /** @param configs returns the configurations of all replicas, with their data directories in the given directory */
-    DevRestore(Path directory, Function<Path, List<BrokerConfig>> configs) {
+    /** @param replicaConfigsForDirectory returns the configurations of all replicas, with their data directories in the given directory */
+    DevRestore(Path directory, Function<Path, List<BrokerConfig>> replicaConfigsForDirectory) {
         this.directory = directory;
-        this.configs = configs;
+        this.replicaConfigsForDirectory = replicaConfigsForDirectory;
     }
 
     /**
@@ -59,13 +59,13 @@ final class DevRestore {
      */
     void restoreTo(Instant time, List<String> acceptedLosses, Consumer<String> progress) {
         try (ComponentLifecycle running = new ComponentLifecycle()) {
-            for (BrokerConfig old : configs.apply(directory)) {
+            for (BrokerConfig old : replicaConfigsForDirectory.apply(directory)) {
                 if (Files.isDirectory(old.dataDir())) {
                     running.add("lock", new FileSystemDisk().lock(old.dataDir()));
                 }
             }
             replayAndPromote(time, acceptedLosses, progress);
-            deleteRecursively(directory.resolve(REPLACED_DIR));
+            deleteRecursively(directory.resolve(PRE_RESTORE_DATA_DIR));
             Files.move(directory.resolve(RESTORING_DIR), directory.resolve(RESTORED_DIR));
         } catch (Disk.StoreLockedException e) {
             throw new ServerStartException(
@@ -85,7 +85,7 @@ final class DevRestore {
         try (ComponentLifecycle running = new ComponentLifecycle()) {
             List<RestoringReplica> replicas = new ArrayList<>();
             List<RestoringReplica> firstOfEachGroup = new ArrayList<>();
-            for (BrokerConfig config : configs.apply(directory.resolve(RESTORING_DIR))) {
+            for (BrokerConfig config : replicaConfigsForDirectory.apply(directory.resolve(RESTORING_DIR))) {
                 var restore =
                         new RestoreConfig(config.backup().url().orElseThrow(), Optional.of(time), Optional.empty());
                 RestoringReplica replica = running.add("restore", ReplicaRestore.start(config, restore))
@@ -180,11 +180,13 @@ final class DevRestore {
     void installRestoredData() {
         Path restored = directory.resolve(RESTORED_DIR);
         try {
-            for (BrokerConfig config : configs.apply(directory)) {
+            for (BrokerConfig config : replicaConfigsForDirectory.apply(directory)) {
                 Path relative = directory.relativize(config.dataDir());
                 if (Files.exists(restored.resolve(relative))) {
                     if (Files.exists(config.dataDir())) {
-                        move(config.dataDir(), directory.resolve(REPLACED_DIR).resolve(relative));
+                        move(
+                                config.dataDir(),
+                                directory.resolve(PRE_RESTORE_DATA_DIR).resolve(relative));
                     }
                     move(restored.resolve(relative), config.dataDir());
                 }

@@ -38,10 +38,10 @@ public final class EmbeddedBrokerGroup extends Replicas {
     private record RunningReplica(Broker broker, AtomicBoolean killed) {}
 
     private final SortedMap<Integer, BrokerConfig> configs = new TreeMap<>();
-    private final SortedMap<Integer, RunningReplica> running = new TreeMap<>();
+    private final SortedMap<Integer, RunningReplica> runningReplicasById = new TreeMap<>();
     private final HostPort nameServer;
     private final FatalErrorHandler fatalErrors;
-    private volatile Duration advancedTime = Duration.ZERO;
+    private volatile Duration totalClockAdvance = Duration.ZERO;
     private volatile Optional<Throwable> firstFailure = Optional.empty();
     private boolean closed;
 
@@ -54,19 +54,20 @@ public final class EmbeddedBrokerGroup extends Replicas {
     /** Starts all replicas, and bootstraps their broker group if it is new. */
     synchronized void startAll() {
         configs.keySet().forEach(this::runReplica);
-        EmbeddedGroupBootstrap.create(
-                running.values().stream().map(replica -> replica.broker.node()).toList());
+        EmbeddedGroupBootstrap.create(runningReplicasById.values().stream()
+                .map(replica -> replica.broker.node())
+                .toList());
     }
 
     private void runReplica(int id) {
         AtomicBoolean killed = new AtomicBoolean();
-        Broker broker = Broker.start(config(id), advancedTime, (exitCode, cause) -> {
+        Broker broker = Broker.start(config(id), totalClockAdvance, (exitCode, cause) -> {
             if (!killed.get()) {
                 fatalErrors.onFatalError(exitCode, cause);
                 firstFailure = Optional.of(cause);
             }
         });
-        running.put(id, new RunningReplica(broker, killed));
+        runningReplicasById.put(id, new RunningReplica(broker, killed));
     }
 
     synchronized BrokerConfig config(int id) {
@@ -83,7 +84,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
     }
 
     private RunningReplica running(int id) {
-        return Optional.ofNullable(running.get(config(id).replica()))
+        return Optional.ofNullable(runningReplicasById.get(config(id).replica()))
                 .orElseThrow(() ->
                         new IllegalStateException("replica " + id + " is stopped: start(" + id + ") restarts it"));
     }
@@ -92,14 +93,16 @@ public final class EmbeddedBrokerGroup extends Replicas {
      * Returns whether the broker group was removed from the cluster. After a crash, the result is reliable only once
      * the group has a leader again.
      */
-    synchronized boolean isRemoved() {
-        return running.values().stream().anyMatch(replica -> replica.broker.isRemoved());
+    synchronized boolean isRemovedFromCluster() {
+        return runningReplicasById.values().stream().anyMatch(replica -> replica.broker.isRemoved());
     }
 
     /** Returns the IDs of the replicas that were killed and not restarted. */
     @Override
     public synchronized List<Integer> dead() {
-        return configs.keySet().stream().filter(id -> !running.containsKey(id)).toList();
+        return configs.keySet().stream()
+                .filter(id -> !runningReplicasById.containsKey(id))
+                .toList();
     }
 
     /** Returns the ID of the leader, waiting for an election if necessary. */
@@ -112,7 +115,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
 
     /** Returns a running replica that is the leader now, without waiting for an election. */
     synchronized Optional<Leader> currentLeader() {
-        return running.entrySet().stream()
+        return runningReplicasById.entrySet().stream()
                 .filter(entry -> status(entry.getValue()).isLeader())
                 .map(entry -> new Leader(config(entry.getKey()), entry.getValue().broker))
                 .findFirst();
@@ -120,13 +123,13 @@ public final class EmbeddedBrokerGroup extends Replicas {
 
     private int awaitLeader(String what, Predicate<Broker> condition) {
         requireOpen();
-        if (!isMajority(running.size())) {
+        if (!isMajority(runningReplicasById.size())) {
             throw new IllegalStateException("replicas " + dead() + " of " + configs.size()
                     + " are stopped, so no leader can be elected: call start(" + dead().get(0) + ") first");
         }
         return ConditionPoller.await(what, () -> {
             requireNoFailure();
-            return running.entrySet().stream()
+            return runningReplicasById.entrySet().stream()
                     .max(Comparator.comparing((Map.Entry<Integer, RunningReplica> entry) ->
                                     status(entry.getValue()).term())
                             .thenComparing(entry -> status(entry.getValue()).isLeader()))
@@ -148,7 +151,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
     public synchronized void kill(int id) {
         RunningReplica replica = running(id);
         replica.killed.set(true);
-        running.remove(id);
+        runningReplicasById.remove(id);
         replica.broker.kill();
     }
 
@@ -159,7 +162,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
     @Override
     public synchronized int killLeader() {
         int leader = leader();
-        if (!isMajority(running.size() - 1)) {
+        if (!isMajority(runningReplicasById.size() - 1)) {
             throw new IllegalStateException("the broker group could not elect another leader, because replicas "
                     + dead() + " are already stopped: start(id) them first, or use kill(" + leader
                     + ") to cause an outage");
@@ -176,11 +179,11 @@ public final class EmbeddedBrokerGroup extends Replicas {
      */
     @Override
     public synchronized void start(int id) {
-        if (running.containsKey(id)) {
+        if (runningReplicasById.containsKey(id)) {
             throw new IllegalStateException("replica " + id + " is running: only a killed replica can be started");
         }
         runReplica(id);
-        if (isMajority(running.size())) {
+        if (isMajority(runningReplicasById.size())) {
             awaitCaughtUp();
             awaitReady();
         }
@@ -191,7 +194,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
         long commitIndex = broker(leader()).node().status().commitIndex();
         awaitLeader(
                 "the replicas to catch up",
-                leader -> running.values().stream()
+                leader -> runningReplicasById.values().stream()
                         .map(EmbeddedBrokerGroup::status)
                         .allMatch(status -> status.leader().isPresent() && status.appliedIndex() >= commitIndex));
     }
@@ -202,12 +205,12 @@ public final class EmbeddedBrokerGroup extends Replicas {
      */
     synchronized void awaitReady() {
         leader();
-        ConditionPoller.untilNoProblem(() -> {
+        ConditionPoller.pollUntilCheckPasses(() -> {
             requireNoFailure();
-            return isRemoved()
+            return isRemovedFromCluster()
                     ? Optional.empty()
                     : ClusterReadiness.notReadyReason(
-                            running.values().stream()
+                            runningReplicasById.values().stream()
                                     .map(replica -> replica.broker.replicaState())
                                     .toList(),
                             nameServer,
@@ -224,16 +227,16 @@ public final class EmbeddedBrokerGroup extends Replicas {
         if (time.isNegative()) {
             throw new IllegalArgumentException("the duration for advanceTime must be zero or more, not " + time);
         }
-        if (time.compareTo(CLOCK_ADVANCE_MAX.minus(advancedTime)) > 0) {
+        if (time.compareTo(CLOCK_ADVANCE_MAX.minus(totalClockAdvance)) > 0) {
             throw new IllegalArgumentException("at most 50 years can pass in a cluster, and " + time + " is too much"
-                    + (advancedTime.isZero() ? "" : " after " + advancedTime));
+                    + (totalClockAdvance.isZero() ? "" : " after " + totalClockAdvance));
         }
         leader();
         Duration whole = Duration.ofMillis(time.toMillis());
         // Advance the clock that the application reads before the brokers' clocks. Otherwise, a listener could receive
         // a delayed message before its delivery time by the application's clock.
-        advancedTime = advancedTime.plus(whole);
-        running.values().forEach(replica -> replica.broker.advanceTime(whole));
+        totalClockAdvance = totalClockAdvance.plus(whole);
+        runningReplicasById.values().forEach(replica -> replica.broker.advanceTime(whole));
         Instant now = clock().instant();
         awaitLeader("the tasks that are due at " + now, leader -> leader.runDueTasks(now));
     }
@@ -241,13 +244,13 @@ public final class EmbeddedBrokerGroup extends Replicas {
     /** Returns the total time by which {@link #advanceTime} has advanced the clock. */
     @Override
     public Duration timeAdvanced() {
-        return advancedTime;
+        return totalClockAdvance;
     }
 
     /** Returns the broker group's wall clock. */
     @Override
     public InstantSource clock() {
-        return () -> Instant.now().plus(advancedTime);
+        return () -> Instant.now().plus(totalClockAdvance);
     }
 
     private void requireOpen() {
@@ -268,8 +271,8 @@ public final class EmbeddedBrokerGroup extends Replicas {
     public synchronized void close() {
         closed = true;
         ComponentLifecycle all = new ComponentLifecycle();
-        running.forEach((id, replica) -> all.onStop("broker " + id, replica.broker));
-        running.clear();
+        runningReplicasById.forEach((id, replica) -> all.onStop("broker " + id, replica.broker));
+        runningReplicasById.clear();
         all.close();
     }
 }

@@ -49,7 +49,7 @@ public record Superuser(String name, String secret) {
                         .setStamp(Broker.initialSettingsVersion(leader.group()))
                         .setContent(settings.toByteString()))
                 .build();
-        ConditionPoller.until("user " + name + " to be created", () -> tryStore(first, admin));
+        ConditionPoller.until("user " + name + " to be created", () -> tryStoreInClusterSettings(first, admin));
         replicas.awaitCaughtUp();
         return user;
     }
@@ -59,7 +59,7 @@ public record Superuser(String name, String secret) {
      * also counts as success. Nobody else changes the settings of a new cluster, so the conflict means that an earlier
      * attempt of this request was applied.
      */
-    private static boolean tryStore(ReplaceSettingsRequest request, LocalAdminClient admin) {
+    private static boolean tryStoreInClusterSettings(ReplaceSettingsRequest request, LocalAdminClient admin) {
         AdminStatus status = admin.send(stub -> stub.replaceSettings(request)).getStatus();
         if (status.getCode() != AdminCode.ADMIN_CODE_OK && !LocalAdminClient.isTransient(status)) {
             throw new IllegalStateException("the first user was rejected: " + status.getMessage());

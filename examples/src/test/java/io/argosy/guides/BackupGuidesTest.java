@@ -36,7 +36,7 @@ final class BackupGuidesTest {
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
-    private static final Pattern VARYING_OUTPUT =
+    private static final Pattern RUN_SPECIFIC_OUTPUT_PATTERN =
             Pattern.compile("\\.\\.\\.|\\d{4}-[\\d-]+T[\\d:.]+Z|\\p{XDigit}{8}-[\\p{XDigit}-]{27}|\\b\\d+(s|KiB)\\b");
 
     private static final Pattern MESSAGE_BODY_PATTERN = Pattern.compile("\"body\":\"([^\"]*)\"");
@@ -65,14 +65,14 @@ final class BackupGuidesTest {
     void restoreToATimeUndoesLaterMessages() throws Exception {
         deployWithBackup("mq1");
 
-        undoABadMessage();
+        sendMessageThenRestoreToEarlierTime();
     }
 
     @Test
     @LongRun
     void threeNodeClusterSupportsPointInTimeRestoreAndSiteLossRecovery() throws Exception {
         deployWithBackup("mq1", "mq2", "mq3", "dr1", "dr2", "dr3");
-        undoABadMessage();
+        sendMessageThenRestoreToEarlierTime();
         send("mq1", "last");
         awaitUpload("mq1");
 
@@ -127,7 +127,7 @@ final class BackupGuidesTest {
 
     /** No other test runs blocks that name machines, so a new one must be added to a test of this class. */
     @Test
-    void allMachineSpecificSectionsAreCoveredByThisTest() throws IOException {
+    void everyGuideCodeBlockThatNamesAMachineIsRunByThisClass() throws IOException {
         List<Page.Block> followed = new ArrayList<>();
         for (String heading : List.of(
                 "Set up the backup",
@@ -180,7 +180,7 @@ final class BackupGuidesTest {
         }
     }
 
-    private void undoABadMessage() throws Exception {
+    private void sendMessageThenRestoreToEarlierTime() throws Exception {
         restoreTime = Instant.now();
         send("mq1", "bad");
         assertThat(readOrders("mq1")).containsExactly("first", "bad");
@@ -227,7 +227,7 @@ final class BackupGuidesTest {
     private Predicate<String> outputMatcher(List<String> lines) {
         String pattern = lines.stream()
                 .filter(machines::hasAllMachinesIn)
-                .map(line -> Stream.of(VARYING_OUTPUT.split(line.replaceAll(" +", " "), -1))
+                .map(line -> Stream.of(RUN_SPECIFIC_OUTPUT_PATTERN.split(line.replaceAll(" +", " "), -1))
                         .map(Pattern::quote)
                         .collect(Collectors.joining(".+")))
                 .collect(Collectors.joining("\n"));

@@ -58,7 +58,7 @@ final class GuidesTest {
     }
 
     @ParameterizedTest
-    @MethodSource("pagesByCluster")
+    @MethodSource("pageGroupsSharingACluster")
     void codeBlocksInGuidesRunSuccessfully(List<String> pages) throws Exception {
         try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
                 Reader reader = new Reader(cluster, directory)) {
@@ -67,7 +67,7 @@ final class GuidesTest {
     }
 
     /** Concepts and guides share a cluster. Each operations page gets its own, as it may change cluster-wide settings. */
-    static List<List<String>> pagesByCluster() throws IOException {
+    static List<List<String>> pageGroupsSharingACluster() throws IOException {
         List<List<String>> clusters = new ArrayList<>();
         clusters.add(Manual.pagesIn("docs/concepts", "docs/guides"));
         for (String page : Manual.pagesIn("docs/operate")) {
@@ -171,17 +171,18 @@ final class GuidesTest {
     void skippedCodeBlockMustStateAReason() {
         List<String> block = List.of("```sh", "sudo apt install argosy", "```");
 
-        assertThat(annotatedPage("<!-- not run: needs root -->", block)
+        assertThat(pageWithLineBeforeBlock("<!-- not run: needs root -->", block)
                         .blocks()
                         .get(0)
                         .shouldRun())
                 .isFalse();
-        assertThat(annotatedPage("Install it:", block).blocks().get(0).shouldRun())
+        assertThat(pageWithLineBeforeBlock("Install it:", block).blocks().get(0).shouldRun())
                 .isTrue();
-        assertThatThrownBy(() -> annotatedPage("<!-- not run: -->", block)).hasMessageContaining("page.md:3");
+        assertThatThrownBy(() -> pageWithLineBeforeBlock("<!-- not run: -->", block))
+                .hasMessageContaining("page.md:3");
     }
 
-    private static Page annotatedPage(String before, List<String> block) {
+    private static Page pageWithLineBeforeBlock(String before, List<String> block) {
         List<String> lines = new ArrayList<>(List.of(before));
         lines.addAll(block);
         return Page.of("page.md", lines);

@@ -55,19 +55,20 @@ record Page(String name, List<Block> blocks) {
     }
 
     /** @param line of its first line in the page, from 1 */
-    record Block(String page, int line, Kind kind, List<String> lines, Optional<Directive> mark) {
+    record Block(String page, int line, Kind kind, List<String> lines, Optional<Directive> directive) {
 
         boolean shouldRun() {
-            return mark.map(Directive::isPrecondition).orElse(true);
+            return directive.map(Directive::isPrecondition).orElse(true);
         }
 
         Optional<String> precondition() {
-            return mark.filter(Directive::isPrecondition).map(Directive::text);
+            return directive.filter(Directive::isPrecondition).map(Directive::text);
         }
 
         /** Returns the machines on which the reader enters the block, or none if it needs no particular machine. */
         List<String> machines() {
-            return mark.filter(Directive::specifiesTargetMachines)
+            return directive
+                    .filter(Directive::specifiesTargetMachines)
                     .map(on -> List.of(on.text().split(" ")))
                     .orElse(List.of());
         }
@@ -126,7 +127,7 @@ record Page(String name, List<Block> blocks) {
                 Kind kind = kind(fence.group(2), where);
                 Optional<Directive> mark = comment.map(words -> Directive.of(words, where));
                 if (kind == Kind.OUTPUT && mark.isEmpty() && !blocks.isEmpty()) {
-                    mark = blocks.get(blocks.size() - 1).mark().filter(Directive::specifiesTargetMachines);
+                    mark = blocks.get(blocks.size() - 1).directive().filter(Directive::specifiesTargetMachines);
                 }
                 blocks.add(new Block(name, first + 1, kind, List.copyOf(text), mark));
                 comment = Optional.empty();

@@ -53,10 +53,10 @@ final class Programs implements AutoCloseable {
             """;
 
     /** Its jar has a packed client and servers of its own, which must not be on one class path with ours. */
-    private static final Path TEST_KIT = Page.ROOT.resolve("client/junit/src/main/java");
+    private static final Path TEST_KIT_PATH = Page.ROOT.resolve("client/junit/src/main/java");
 
     /** Each needs three replicas of its own, so the ordinary run only compiles them. */
-    private static final boolean RUNS_TESTS = LongRun.ENABLED;
+    private static final boolean RUNS_JUNIT_SNIPPETS = LongRun.ENABLED;
 
     private final String endpoints;
     private final Path directory;
@@ -103,7 +103,7 @@ final class Programs implements AutoCloseable {
         Path classes = Files.createTempDirectory(directory, name);
         String imports = block.text().startsWith("import ") ? "" : TEST_PREAMBLE;
         compile(Files.writeString(classes.resolve(name + ".java"), imports + block.text()), block);
-        if (!RUNS_TESTS) {
+        if (!RUNS_JUNIT_SNIPPETS) {
             return;
         }
         try (URLClassLoader loader = new URLClassLoader(
@@ -137,9 +137,9 @@ final class Programs implements AutoCloseable {
         StringWriter told = new StringWriter();
         List<String> options = List.of(
                 "-proc:none",
-                RUNS_TESTS ? "-implicit:class" : "-implicit:none",
+                RUNS_JUNIT_SNIPPETS ? "-implicit:class" : "-implicit:none",
                 "-sourcepath",
-                TEST_KIT.toString(),
+                TEST_KIT_PATH.toString(),
                 "-d",
                 source.getParent().toString(),
                 "-cp",

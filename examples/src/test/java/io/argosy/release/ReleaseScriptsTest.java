@@ -140,7 +140,7 @@ final class ReleaseScriptsTest {
     }
 
     @Test
-    void needrestartSkipsEveryServiceOfTheDebianPackageAndKeepsItsOwnRules() throws Exception {
+    void debianNeedrestartConfigExcludesArgosyServicesAndKeepsExistingRules() throws Exception {
         String printRestartedServices = """
                 our %nrconf = (override_rc => {qr(^dbus) => 0});
                 defined do './packaging/src/deb/needrestart.conf' or die $@ || $!;

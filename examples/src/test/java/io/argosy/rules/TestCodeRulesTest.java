@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TestCodeRulesTest {
 
-    private static final Path EXCEPTIONS = Path.of("src/test/resources/test-code-exceptions.txt");
+    private static final Path RULE_EXEMPTIONS_FILE = Path.of("src/test/resources/test-code-exceptions.txt");
 
     private final JavaClasses classes;
 
@@ -53,19 +53,22 @@ class TestCodeRulesTest {
                 new Rule(
                         "sleep",
                         "wait for a condition",
-                        uses("java\\..*\\.(Thread\\.sleep|TimeUnit\\.sleep|LockSupport\\.parkNanos)\\(.*")),
+                        callsMethodMatching(
+                                "java\\..*\\.(Thread\\.sleep|TimeUnit\\.sleep|LockSupport\\.parkNanos)\\(.*")),
                 new Rule(
                         "clock",
                         "inject a clock, or take the time from the system's own records",
-                        uses("java\\.(lang\\.System\\.(nanoTime|currentTimeMillis)|time\\.\\w+\\.now)\\(\\)")),
+                        callsMethodMatching(
+                                "java\\.(lang\\.System\\.(nanoTime|currentTimeMillis)|time\\.\\w+\\.now)\\(\\)")),
                 new Rule(
                         "client",
                         "get the client from the fixture, which sets a long request timeout",
-                        uses(".*\\.(ArgosyClient\\.builder|apis\\.ClientConfiguration\\.newBuilder)\\(\\)")),
+                        callsMethodMatching(
+                                ".*\\.(ArgosyClient\\.builder|apis\\.ClientConfiguration\\.newBuilder)\\(\\)")),
                 new Rule(
                         "common-pool",
                         "pass Background.THREADS",
-                        uses(".*\\.CompletableFuture\\.(supply|run)Async\\([^,]*\\)")),
+                        callsMethodMatching(".*\\.CompletableFuture\\.(supply|run)Async\\([^,]*\\)")),
                 new Rule(
                         "timeout",
                         "keep the default timeout, or allow at least 180 seconds",
@@ -81,12 +84,12 @@ class TestCodeRulesTest {
 
     @ParameterizedTest
     @MethodSource("rules")
-    void onlyTheListedClassesViolateTheRule(Rule rule) throws IOException {
+    void eachRuleIsViolatedOnlyByClassesOnTheExceptionList(Rule rule) throws IOException {
         Set<String> violators = new TreeSet<>();
         classes.stream()
                 .filter(rule.isViolatedBy())
                 .forEach(type -> violators.add(type.getName().split("\\$", 2)[0]));
-        List<String> exceptions = Files.readAllLines(EXCEPTIONS).stream()
+        List<String> exceptions = Files.readAllLines(RULE_EXEMPTIONS_FILE).stream()
                 .map(line -> line.split(" +", 3))
                 .filter(fields -> fields[0].equals(rule.name()))
                 .map(fields -> "io.argosy." + fields[1])
@@ -101,11 +104,11 @@ class TestCodeRulesTest {
                 .isEmpty();
         assertThat(exceptions)
                 .filteredOn(name -> classes.contain(name) && !violators.contains(name))
-                .as("exceptions to the rule '%s' to remove from %s", rule.name(), EXCEPTIONS)
+                .as("exceptions to the rule '%s' to remove from %s", rule.name(), RULE_EXEMPTIONS_FILE)
                 .isEmpty();
     }
 
-    private static Predicate<JavaClass> uses(String methodRegex) {
+    private static Predicate<JavaClass> callsMethodMatching(String methodRegex) {
         Predicate<String> method = Pattern.compile(methodRegex).asMatchPredicate();
         return type -> type.getCodeUnitAccessesFromSelf().stream()
                 .anyMatch(access -> method.test(access.getTarget().getFullName()));
@@ -119,7 +122,7 @@ class TestCodeRulesTest {
     /** Never runs. */
     @Timeout(60)
     @EnabledIfSystemProperty(named = "argosy.long", matches = "true")
-    static LongSupplier plantedViolations() throws InterruptedException {
+    static LongSupplier deliberateRuleViolations() throws InterruptedException {
         Thread.sleep(1);
         CompletableFuture.supplyAsync(ArgosyClient::builder).join();
         return System::nanoTime;

@@ -93,8 +93,8 @@ public final class Namesrv implements AutoCloseable {
                 "argosy.namesrv.refused",
                 "Replicas whose registration is rejected because another broker group or process uses their name"
                         + " (name server only)",
-                () -> table.rejected().size());
-        ClientLimits limits = ClientLimits.ofProcess(HEAP_BYTES_PER_CONNECTION);
+                () -> table.rejectedReplicas().size());
+        ClientLimits limits = ClientLimits.fromProcessResources(HEAP_BYTES_PER_CONNECTION);
         limits.registerGauges(metrics::registerGauge);
         InstantSource clock = InstantSource.system();
         SecurityFiles files = SecurityFiles.read(config, clock);
@@ -106,7 +106,7 @@ public final class Namesrv implements AutoCloseable {
             tls.reload();
             files.credentials.reload();
         };
-        scheduleChecks(config, table, looks, nanoClock, lifecycle);
+        scheduleHousekeepingTasks(config, table, looks, nanoClock, lifecycle);
         var registrations = new RegistrationService(table, nanoClock, () -> tls.describe(clock.instant()));
         var authenticator = new PeerAuthenticator(files.credentials, files.random, nanoClock);
         Server registration = startRegistrationServer(config, authenticator, registrations, table, lifecycle);
@@ -126,7 +126,7 @@ public final class Namesrv implements AutoCloseable {
         return started;
     }
 
-    private static void scheduleChecks(
+    private static void scheduleHousekeepingTasks(
             NamesrvConfig config,
             RouteTable table,
             Runnable looks,
@@ -134,7 +134,8 @@ public final class Namesrv implements AutoCloseable {
             ComponentLifecycle lifecycle) {
         ScheduledExecutorService timer = newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
         lifecycle.onStop("housekeeping", timer::shutdownNow);
-        schedulePeriodic(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
+        schedulePeriodic(
+                timer, config.scanInterval().toNanos(), () -> table.removeExpiredReplicas(nanoClock.getAsLong()));
         schedulePeriodic(timer, CHECK_INTERVAL_NANOS, looks);
     }
 
@@ -150,7 +151,7 @@ public final class Namesrv implements AutoCloseable {
             ComponentLifecycle lifecycle) {
         NettyServerBuilder builder =
                 PeerEndpoints.serverBuilder(config.registrationAddress().resolve(), REGISTRATION_BYTES_MAX);
-        authenticator.secureListener(builder);
+        authenticator.enableTlsAndAuthentication(builder);
         builder.addService(registrations);
         builder.addService(new RoutesService(table));
         try {

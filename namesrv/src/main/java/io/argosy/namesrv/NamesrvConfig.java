@@ -104,7 +104,7 @@ public record NamesrvConfig(
     }
 
     /** Returns settings for an embedded name server: loopback, free ports and default timeouts. */
-    public static NamesrvConfig local(Path secretFile) {
+    public static NamesrvConfig forEmbeddedServer(Path secretFile) {
         HostPort anyPort = new HostPort("127.0.0.1", 0);
         ServerTlsConfig tls = ServerTlsConfig.DEFAULT;
         return new NamesrvConfig(

@@ -49,7 +49,7 @@ public final class NamesrvMain {
      */
     private static List<String> certificateWarnings(NamesrvConfig config) {
         try {
-            return config.tls().warnings(List.of(), List.of());
+            return config.tls().certificateWarnings(List.of(), List.of());
         } catch (IOException | GeneralSecurityException e) {
             throw ServerStartException.badFile("certificates", e);
         }

@@ -51,7 +51,7 @@ final class NamesrvConfigTest {
     @Test
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(DOCUMENT);
-        String expected = ConfigDocsGenerator.withSection(
+        String expected = ConfigDocsGenerator.replaceMarkedSection(
                 document, "namesrv", ConfigDocsGenerator.renderMarkdown(NamesrvConfig.KEYS));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(DOCUMENT, expected);

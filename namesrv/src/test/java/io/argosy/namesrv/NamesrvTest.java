@@ -36,7 +36,7 @@ final class NamesrvTest {
 
     @Test
     void nameServerIsReadyAfterStartAndStopsListeningOnClose() throws Exception {
-        Namesrv namesrv = Namesrv.start(NamesrvConfig.local(secretFile()));
+        Namesrv namesrv = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile()));
         URI ready = URI.create("http://" + namesrv.opsAddress() + "/readyz");
 
         assertThat(get(ready).statusCode()).isEqualTo(200);
@@ -48,8 +48,8 @@ final class NamesrvTest {
 
     @Test
     void takenPortIsReportedAndNothingIsLeftRunning() throws Exception {
-        try (Namesrv first = Namesrv.start(NamesrvConfig.local(secretFile()))) {
-            NamesrvConfig local = NamesrvConfig.local(secretFile());
+        try (Namesrv first = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile()))) {
+            NamesrvConfig local = NamesrvConfig.forEmbeddedServer(secretFile());
             NamesrvConfig clash = new NamesrvConfig(
                     local.clientAddress(),
                     first.registrationAddress(),
@@ -98,7 +98,7 @@ final class NamesrvTest {
     }
 
     private NamesrvConfig configWithTls(Path certificate, Path key) throws Exception {
-        NamesrvConfig local = NamesrvConfig.local(secretFile());
+        NamesrvConfig local = NamesrvConfig.forEmbeddedServer(secretFile());
         return new NamesrvConfig(
                 local.clientAddress(),
                 local.registrationAddress(),
@@ -129,7 +129,7 @@ final class NamesrvTest {
 
     @Test
     void missingSecretIsReported() {
-        assertThatThrownBy(() -> Namesrv.start(NamesrvConfig.local(directory.resolve("none"))))
+        assertThatThrownBy(() -> Namesrv.start(NamesrvConfig.forEmbeddedServer(directory.resolve("none"))))
                 .hasMessageContaining("cannot read the cluster secret")
                 .hasMessageContaining("none");
     }

@@ -118,14 +118,14 @@ public final class MajorityWallClock implements InstantSource {
     public MajorityWallClock(InstantSource localClock, LongSupplier nanoClock) {
         this.localClock = localClock;
         this.nanoClock = nanoClock;
-        this.offset = ClockOffset.local(localOffset(nanoClock.getAsLong()));
+        this.offset = ClockOffset.local(localWallClockOffsetMillis(nanoClock.getAsLong()));
     }
 
     private static long monotonicMillis(long nanos) {
         return TimeUnit.NANOSECONDS.toMillis(nanos);
     }
 
-    private long localOffset(long nanos) {
+    private long localWallClockOffsetMillis(long nanos) {
         return localClock.millis() - monotonicMillis(nanos);
     }
 
@@ -136,7 +136,7 @@ public final class MajorityWallClock implements InstantSource {
 
     @Override
     public long millis() {
-        return agreedMillis() + testAdvanceMillis;
+        return majorityTimeMillis() + testAdvanceMillis;
     }
 
     /**
@@ -148,7 +148,7 @@ public final class MajorityWallClock implements InstantSource {
         testAdvanceMillis = Math.addExact(testAdvanceMillis, time.toMillis());
     }
 
-    private long agreedMillis() {
+    private long majorityTimeMillis() {
         while (true) {
             ClockOffset now = offset;
             long told = localClock.millis();
@@ -174,12 +174,12 @@ public final class MajorityWallClock implements InstantSource {
                         "this machine's clock was changed, the replica uses the new time changedMillis={}",
                         told - expected);
             }
-            replaceOffset(now, next);
+            compareAndSetClockOffset(now, next);
         }
     }
 
     /** Replaces the offset, unless another thread has changed it since the caller read it. */
-    private synchronized void replaceOffset(ClockOffset known, ClockOffset next) {
+    private synchronized void compareAndSetClockOffset(ClockOffset known, ClockOffset next) {
         if (offset.equals(known)) {
             offset = next;
         }
@@ -236,7 +236,7 @@ public final class MajorityWallClock implements InstantSource {
         long nanos = nanoClock.getAsLong();
         samples.values().removeIf(response -> nanos - response.sampledNanos > SAMPLE_TTL_NANOS);
         ClockOffset now = offset;
-        long ownOffset = localOffset(nanos);
+        long ownOffset = localWallClockOffsetMillis(nanos);
         long[] offsets = LongStream.concat(
                         LongStream.of(ownOffset), samples.values().stream().mapToLong(ClockSample::offsetMillis))
                 .sorted()

@@ -41,7 +41,7 @@ public record Membership(
     private static final byte VERSION_WITH_ASYNC_FLUSH = 3;
 
     private static final int RETIRED_ID_BYTES = (ReplicaId.MAX + 1) / 8;
-    private static final int FIXED_BYTES = 1 + 16 + RETIRED_ID_BYTES + 2 + 2;
+    private static final int ENCODED_FIXED_FIELDS_BYTES = 1 + 16 + RETIRED_ID_BYTES + 2 + 2;
     private static final int MEMBER_BYTES = 2 + 16 + 1 + 2 + 2;
 
     public Membership {
@@ -53,7 +53,7 @@ public record Membership(
             throw new IllegalArgumentException("a group needs at least one voter");
         }
         Set<ReplicaId> ids = new HashSet<>(retiredIds);
-        int sizeBytes = FIXED_BYTES;
+        int sizeBytes = ENCODED_FIXED_FIELDS_BYTES;
         for (List<RaftMember> members : List.of(voters, learners)) {
             for (RaftMember member : members) {
                 if (!ids.add(member.id())) {
@@ -114,7 +114,7 @@ public record Membership(
     }
 
     /** Returns whether this replica ID belongs to a member with another store UUID (another data directory). */
-    public boolean hasStoreMismatch(ReplicaId id, UUID storeUuid) {
+    public boolean isMemberWithDifferentStoreUuid(ReplicaId id, UUID storeUuid) {
         return member(id).filter(m -> !m.hasStoreUuid(storeUuid)).isPresent();
     }
 
@@ -128,17 +128,17 @@ public record Membership(
         return new Membership(groupUuid, voters, more, retiredIds, flush);
     }
 
-    public Membership withPromoted(ReplicaId id) {
+    public Membership withLearnerPromoted(ReplicaId id) {
         List<RaftMember> more = new ArrayList<>(voters);
         more.add(learner(id).orElseThrow());
-        return new Membership(groupUuid, more, without(learners, id), retiredIds, flush);
+        return new Membership(groupUuid, more, withoutMember(learners, id), retiredIds, flush);
     }
 
     /** Returns a copy without the voter or learner. Its ID is recorded as retired, so that it is never reused. */
-    public Membership without(ReplicaId id) {
+    public Membership withoutMember(ReplicaId id) {
         List<ReplicaId> more = new ArrayList<>(retiredIds);
         more.add(id);
-        return new Membership(groupUuid, without(voters, id), without(learners, id), more, flush);
+        return new Membership(groupUuid, withoutMember(voters, id), withoutMember(learners, id), more, flush);
     }
 
     public Membership withPriority(ReplicaId id, int priority) {
@@ -152,7 +152,7 @@ public record Membership(
         return members.stream().filter(m -> m.id().equals(id)).findFirst();
     }
 
-    private static List<RaftMember> without(List<RaftMember> members, ReplicaId id) {
+    private static List<RaftMember> withoutMember(List<RaftMember> members, ReplicaId id) {
         return members.stream().filter(m -> !m.id().equals(id)).toList();
     }
 
@@ -201,7 +201,7 @@ public record Membership(
      */
     public static Membership decode(ByteBuffer source) {
         ByteBuffer in = source.duplicate();
-        byte version = in.remaining() < FIXED_BYTES ? 0 : in.get();
+        byte version = in.remaining() < ENCODED_FIXED_FIELDS_BYTES ? 0 : in.get();
         if (version != VERSION && version != VERSION_WITH_ASYNC_FLUSH) {
             throw new IllegalArgumentException("not a membership: " + source);
         }

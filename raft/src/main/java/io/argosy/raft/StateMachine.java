@@ -29,7 +29,7 @@ public interface StateMachine {
      * Returns false while the disk that stores the state machine's data is full. The replica then accepts no new
      * entries, and transfers leadership if it can (R35). May be called from any thread.
      */
-    default boolean hasSpace() {
+    default boolean hasFreeDiskSpace() {
         return true;
     }
 
@@ -39,7 +39,7 @@ public interface StateMachine {
      * disk must still have space for it. The log exceeds its limit by at most two segments plus one entry. May be
      * called from any thread.
      */
-    default boolean freesSpace(ByteBuffer payload) {
+    default boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
         return false;
     }
 

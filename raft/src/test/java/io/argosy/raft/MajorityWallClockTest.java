@@ -132,7 +132,7 @@ class MajorityWallClockTest {
 
     /** Either clock could be wrong: time advances, both replicas report the skew, and this one may lead. */
     @Test
-    void timeAdvancesWithTwoReplicasLeft() {
+    void timeKeepsAdvancingWhenTheTwoRemainingClocksDisagree() {
         skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         advanceTime(1_000);
         localSkewMillis = DAY;
@@ -157,7 +157,7 @@ class MajorityWallClockTest {
 
     /** The log remembers when the group was last at work. */
     @Test
-    void twoDisagreeingReplicasUseTheMorePlausibleClock() {
+    void lastLogTimestampBreaksTheTieBetweenTwoDisagreeingClocks() {
         for (long ahead : new long[] {DAY, -DAY}) {
             localSkewMillis = ahead;
             clock = newClock();
@@ -171,7 +171,7 @@ class MajorityWallClockTest {
 
     /** While a group is upgraded, the others' clocks are heard one after the other, and late. */
     @Test
-    void timeFromTheLogOnlyMattersAtStartup() {
+    void lastLogTimestampBreaksClockTiesOnlyAtStartup() {
         clock = newClock();
         clock.recordLastKnownTime(nowMillis - HOUR);
         advanceTime(10 * HOUR);
@@ -191,7 +191,7 @@ class MajorityWallClockTest {
     }
 
     @Test
-    void slowClockSampleIsIgnored() {
+    void peerClockSampleWithALongRoundTripIsIgnored() {
         clock.recordSample(
                 new ReplicaId(2), nowMillis + DAY, monotonicNanos, monotonicNanos + TimeUnit.SECONDS.toNanos(2));
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(0, 1));

@@ -8,7 +8,7 @@ import io.argosy.wire.access.AuthenticationResult;
  * @param language the client's programming language; empty if the client reports none
  * @param namespace the prefix that separates the client's names from those of other clients; empty if there is none
  * @param deadlineNanos the time by which the response must be sent, on this process's monotonic clock
- * @param waitedNanos how long the request has already waited, at earlier leaders or while there was no leader
+ * @param alreadyWaitedNanos how long the request has already waited, at earlier leaders or while there was no leader
  */
 public record CallContext(
         String clientId,
@@ -19,7 +19,7 @@ public record CallContext(
         String namespace,
         String userAgent,
         long deadlineNanos,
-        long waitedNanos)
+        long alreadyWaitedNanos)
         implements Caller {
 
     /** Compares all fields except the deadline and the time already waited. */

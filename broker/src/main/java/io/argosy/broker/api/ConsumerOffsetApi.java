@@ -21,11 +21,11 @@ public interface ConsumerOffsetApi {
      * The consumer group and queue whose offset is committed or looked up.
      *
      * @param group the name of the consumer group, including its namespace
-     * @param remoting whether the caller uses remoting, RocketMQ's older TCP protocol. A consumer group can advance in
+     * @param usesRemotingProtocol whether the caller uses remoting, RocketMQ's older TCP protocol. A consumer group can advance in
      *     two ways: by committing offsets and by acknowledging single messages. For a remoting caller, both share one
      *     position.
      */
-    record GroupQueue(String group, QueueName queue, boolean remoting) {}
+    record GroupQueue(String group, QueueName queue, boolean usesRemotingProtocol) {}
 
     /** A position in a queue. */
     enum Position {

@@ -50,7 +50,7 @@ public interface EndTransactionApi {
      *
      * @param brokerGroup the broker group that issued the tickets
      */
-    record EndRequest(List<TransactionEnd> ends, List<TicketRange> ranges, String brokerGroup) {}
+    record EndRequest(List<TransactionEnd> transactionEnds, List<TicketRange> ranges, String brokerGroup) {}
 
     /**
      * Encodes the requests with which the leader asks a producer whether an open transaction should commit or roll

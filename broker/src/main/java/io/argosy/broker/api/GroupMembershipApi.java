@@ -23,7 +23,7 @@ public interface GroupMembershipApi {
      * A long-poll request for the members of a consumer group.
      *
      * @param member the caller's member ID; empty if the caller only looks up the members and does not join
-     * @param connection the ID of the client connection that this request is for; a member has one connection per
+     * @param connectionId the ID of the client connection that this request is for; a member has one connection per
      *     replica
      * @param knownMembers the member list that the caller received last
      * @param filters the member's filter for each of {@code topics}; empty if a replica of an older version forwarded
@@ -35,7 +35,7 @@ public interface GroupMembershipApi {
     record WatchRequest(
             String group,
             String member,
-            String connection,
+            String connectionId,
             List<String> knownMembers,
             List<String> topics,
             List<FilterSummary> filters,
@@ -46,7 +46,7 @@ public interface GroupMembershipApi {
             String resubscribedConnectionId) {
 
         /** Returns a request that reads the current members immediately, without joining the consumer group. */
-        public static WatchRequest lookup(String group, List<String> topics, String changedConnection) {
+        public static WatchRequest forReadingMembersOnly(String group, List<String> topics, String changedConnection) {
             ConsumerMode none = ConsumerMode.getDefaultInstance();
             return new WatchRequest(
                     group, "", "", List.of(), topics, List.of(), none, 0, "", Duration.ZERO, changedConnection);

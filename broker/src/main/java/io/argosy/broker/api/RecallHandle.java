@@ -18,10 +18,11 @@ import java.util.Optional;
  *
  * @param dueMillis the delivery time of a delayed message; 0 for a transactional message
  */
-public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
+public record RecallHandle(
+        String brokerGroup, int topicId, long dueMillis, long delayedMessageTicket, String messageId) {
 
     /** The explanation for a client whose message is missing because its broker group was restored from a backup. */
-    public static final String NOT_RESTORED_TEXT =
+    public static final String MISSING_AFTER_RESTORE_TEXT =
             "the broker group was restored from a backup to a time before the message was sent";
 
     public RecallHandle(
@@ -30,7 +31,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
     }
 
     public String encode() {
-        return RecallHandleCodec.encode(brokerGroup, topicId, dueMillis, ticket, messageId);
+        return RecallHandleCodec.encode(brokerGroup, topicId, dueMillis, delayedMessageTicket, messageId);
     }
 
     /**
@@ -38,7 +39,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
      * delivery. The broker remembers cancellations for only one day. For an older message, the text therefore says that
      * it is unknown whether the message was delivered or cancelled.
      */
-    public String notPendingText(long nowMillis) {
+    public String messageNotPendingErrorText(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
         return nowMillis < dueMillis + PendingMessage.CANCELLED_OUTCOME_RETENTION_MILLIS
                 ? "the message is no longer pending: " + due

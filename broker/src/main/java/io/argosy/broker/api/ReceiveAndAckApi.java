@@ -75,7 +75,7 @@ public interface ReceiveAndAckApi {
     /**
      * A request to change when a received but unacknowledged message is redelivered.
      *
-     * @param failure why a push consumer failed to process the message; may be empty
+     * @param failureReason why a push consumer failed to process the message; may be empty
      * @param enforceBackoff whether to delay the redelivery to a push consumer by at least the default retry delay,
      *     even if its consumer group configures no delays
      */
@@ -83,6 +83,6 @@ public interface ReceiveAndAckApi {
             GroupTopic source,
             String receiptHandle,
             Duration invisibleDuration,
-            String failure,
+            String failureReason,
             boolean enforceBackoff) {}
 }

@@ -33,7 +33,7 @@ public record HostEntry(String host, OptionalInt clientPort) {
     /** Parses and formats the value of {@code hosts}. An empty list means that the key is not set. */
     public static final ConfigValueType<List<HostEntry>> LIST = new ConfigValueType<>(
             "list of hosts",
-            "up to " + HostList.SLOTS_MAX + " of host or host:port",
+            "up to " + HostList.HOST_SLOTS_MAX + " of host or host:port",
             HostEntry::parseAll,
             all -> all.stream().map(HostEntry::toString).collect(Collectors.joining(",")));
 
@@ -71,7 +71,7 @@ public record HostEntry(String host, OptionalInt clientPort) {
         List<HostEntry> all = ConfigValueType.splitOnCommas(text).stream()
                 .map(HostEntry::parse)
                 .toList();
-        if (all.size() > HostList.SLOTS_MAX) {
+        if (all.size() > HostList.HOST_SLOTS_MAX) {
             throw new IllegalArgumentException(all.size() + " hosts are too many for one broker group");
         }
         Set<String> seen = new HashSet<>();

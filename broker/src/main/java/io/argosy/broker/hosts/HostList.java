@@ -14,13 +14,13 @@ import java.util.TreeMap;
  * 2 uses the IDs 2, 12, 22 and so on.
  *
  * @param addresses the advertised addresses of each host, in slot order
- * @param ownSlot the slot of this process
+ * @param ownHostSlot the slot of this process
  * @param bootstrapAt the start of the period in which hosts without data may create the broker group automatically; if
  *     empty, only {@code argosy raft bootstrap} can create it
  */
-public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<Instant> bootstrapAt) {
+public record HostList(List<ReplicaAddresses> addresses, int ownHostSlot, Optional<Instant> bootstrapAt) {
 
-    public static final int SLOTS_MAX = 9;
+    public static final int HOST_SLOTS_MAX = 9;
 
     /** The amount by which a host's replica ID grows each time that its data directory is replaced. */
     static final int REPLICA_ID_STEP = 10;
@@ -36,13 +36,13 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
 
     public HostList {
         addresses = List.copyOf(addresses);
-        if (addresses.size() > SLOTS_MAX || ownSlot < 1 || ownSlot > addresses.size()) {
-            throw new IllegalArgumentException("slot " + ownSlot + " of " + addresses.size() + " hosts");
+        if (addresses.size() > HOST_SLOTS_MAX || ownHostSlot < 1 || ownHostSlot > addresses.size()) {
+            throw new IllegalArgumentException("slot " + ownHostSlot + " of " + addresses.size() + " hosts");
         }
     }
 
     /** Returns the slot of the host that uses this replica ID, or 0 if no host can use it. */
-    public static int slotOf(int replicaId) {
+    public static int hostSlotOf(int replicaId) {
         return replicaId % REPLICA_ID_STEP;
     }
 
@@ -58,17 +58,17 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     }
 
     public ReplicaAddresses ownAddresses() {
-        return addresses.get(ownSlot - 1);
+        return addresses.get(ownHostSlot - 1);
     }
 
     /** Returns all hosts' addresses by replica ID: {@code ownId} for this process, and the slot for the others. */
     public SortedMap<Integer, ReplicaAddresses> replicas(int ownId) {
-        if (slotOf(ownId) != ownSlot) {
-            throw new IllegalArgumentException("replica ID " + ownId + " does not belong to slot " + ownSlot);
+        if (hostSlotOf(ownId) != ownHostSlot) {
+            throw new IllegalArgumentException("replica ID " + ownId + " does not belong to slot " + ownHostSlot);
         }
         SortedMap<Integer, ReplicaAddresses> replicas = new TreeMap<>();
         for (int slot = 1; slot <= addresses.size(); slot++) {
-            replicas.put(slot == ownSlot ? ownId : slot, addresses.get(slot - 1));
+            replicas.put(slot == ownHostSlot ? ownId : slot, addresses.get(slot - 1));
         }
         return replicas;
     }

@@ -47,7 +47,7 @@ public final class MembershipAgent implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(MembershipAgent.class);
 
-    private static final Duration INTERVAL = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /** The delay after an attempt to join that failed or needs an operator's help. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
@@ -63,14 +63,14 @@ public final class MembershipAgent implements AutoCloseable {
     private final InstantSource clock;
     private final Thread thread;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final CompletableFuture<Void> idChanged = new CompletableFuture<>();
+    private final CompletableFuture<Void> replicaIdChanged = new CompletableFuture<>();
 
     private volatile Optional<String> notVoterReason;
 
     private volatile boolean wasReady;
 
     /** Whether the file that stores this replica's ID is known to exist. Used only on the agent's thread. */
-    private boolean idStored;
+    private boolean replicaIdStored;
 
     /** Creates an agent that does nothing before {@link #start}. The configuration must have a host list. */
     public MembershipAgent(
@@ -93,8 +93,8 @@ public final class MembershipAgent implements AutoCloseable {
     }
 
     /** Completes when this replica has stored a new replica ID, which takes effect only after a restart. */
-    public CompletableFuture<Void> idChanged() {
-        return idChanged;
+    public CompletableFuture<Void> replicaIdChanged() {
+        return replicaIdChanged;
     }
 
     /**
@@ -126,7 +126,7 @@ public final class MembershipAgent implements AutoCloseable {
     private void run() {
         try {
             Duration pause = Duration.ZERO;
-            while (!idChanged.isDone() && !closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+            while (!replicaIdChanged.isDone() && !closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
                     pause = perform(planNextStep());
                 } catch (ExecutionException e) {
@@ -150,14 +150,14 @@ public final class MembershipAgent implements AutoCloseable {
 
     private MembershipStep planNextStep() throws IOException, InterruptedException {
         RaftStatus status = raft.status();
-        if (isActiveVoter(status) && isAloneInSlot(status)) {
+        if (isActiveVoter(status) && isOnlyMemberForThisHost(status)) {
             persistReplicaId();
             connections.disconnect();
             return new MembershipStep.None();
         }
         Map<Integer, CompletableFuture<DescribeReplicaResponse>> requests = new TreeMap<>();
         for (int slot = 1; slot <= hosts.addresses().size(); slot++) {
-            if (slot != hosts.ownSlot()) {
+            if (slot != hosts.ownHostSlot()) {
                 requests.put(
                         slot,
                         connections.call(
@@ -181,25 +181,26 @@ public final class MembershipAgent implements AutoCloseable {
             }
         }
         // Read the local status last, so that it is at least as recent as the other hosts' reports about it.
-        reports.put(hosts.ownSlot(), ReplicaReport.of(config.group(), raft.status()));
-        History history = groupHistory(reports);
+        reports.put(hosts.ownHostSlot(), ReplicaReport.of(config.group(), raft.status()));
+        History history = determineWhetherGroupEverExisted(reports);
         return new MembershipPlanner(
                         hosts, config.secretFile().toAbsolutePath(), reports, failures, history, clock.instant())
                 .nextStep();
     }
 
-    private boolean isAloneInSlot(RaftStatus status) {
+    private boolean isOnlyMemberForThisHost(RaftStatus status) {
         return status.membership().stream()
                 .flatMap(membership -> membership.members().stream())
                 .map(member -> member.id().value())
-                .noneMatch(id -> HostList.slotOf(id) == hosts.ownSlot() && id < config.replica());
+                .noneMatch(id -> HostList.hostSlotOf(id) == hosts.ownHostSlot() && id < config.replica());
     }
 
     /**
      * Determines whether this replica's Raft group has ever existed, according to the other hosts and the name servers.
      * If so, records that on disk, because name servers forget a Raft group that stays offline.
      */
-    private History groupHistory(Map<Integer, ReplicaReport> reports) throws IOException, InterruptedException {
+    private History determineWhetherGroupEverExisted(Map<Integer, ReplicaReport> reports)
+            throws IOException, InterruptedException {
         if (idFile.exists()) {
             return History.EXISTED;
         }
@@ -241,10 +242,10 @@ public final class MembershipAgent implements AutoCloseable {
     }
 
     private void persistReplicaId() throws IOException {
-        if (!idStored && !idFile.exists()) {
+        if (!replicaIdStored && !idFile.exists()) {
             idFile.write(config.replica());
         }
-        idStored = true;
+        replicaIdStored = true;
     }
 
     /** Carries out one step toward becoming a voter, and returns how long to wait before the next. */
@@ -253,10 +254,10 @@ public final class MembershipAgent implements AutoCloseable {
         int self = config.replica();
         if (step instanceof MembershipStep.None) {
             notVoterReason = Optional.empty();
-            return INTERVAL;
+            return POLL_INTERVAL;
         } else if (step instanceof MembershipStep.Wait wait) {
             reportStatus(wait.reason(), false);
-            return INTERVAL;
+            return POLL_INTERVAL;
         } else if (step instanceof MembershipStep.Blocked blocked) {
             reportStatus(blocked.reason(), true);
             return RETRY_INTERVAL;
@@ -266,24 +267,25 @@ public final class MembershipAgent implements AutoCloseable {
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.FinishBootstrap finish) {
             reportStatus("finishing the creation of the broker group", false);
-            raft.finishBootstrap(new ReplicaId(finish.sourceSlot())).get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            raft.finishBootstrap(new ReplicaId(finish.sourceHostSlot()))
+                    .get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.ChangeId change) {
             idFile.write(change.id());
             reportStatus(
                     "this data directory cannot be replica " + self + ": restarting as replica " + change.id(), true);
-            idChanged.complete(null);
+            replicaIdChanged.complete(null);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.Join join) {
-            return requestChange(join.leaderSlot(), "add replica " + self + " as a learner", addLearnerRequest());
+            return requestChange(join.leaderHostSlot(), "add replica " + self + " as a learner", addLearnerRequest());
         } else if (step instanceof MembershipStep.Remove remove) {
             return requestChange(
-                    remove.leaderSlot(),
+                    remove.leaderHostSlot(),
                     "remove replica " + remove.id() + ", which replica " + self + " replaces",
                     ChangeMembershipRequest.newBuilder().setRemoveId(remove.id()));
         } else if (step instanceof MembershipStep.Promote promote) {
             return requestChange(
-                    promote.leaderSlot(),
+                    promote.leaderHostSlot(),
                     "make replica " + self + " a voter",
                     ChangeMembershipRequest.newBuilder().setPromoteId(self));
         }
@@ -315,7 +317,7 @@ public final class MembershipAgent implements AutoCloseable {
             return RETRY_INTERVAL;
         }
         reportStatus("the leader agreed to " + change, false);
-        return INTERVAL;
+        return POLL_INTERVAL;
     }
 
     /** Sets the status text that the readiness endpoint shows, and logs the text if it has changed. */

@@ -37,7 +37,7 @@ record MembershipPlanner(
         Instant now) {
 
     /** Only this slot bootstraps the Raft group, so that several hosts do not try at once. */
-    private static final int BOOTSTRAPPING_SLOT = 1;
+    private static final int BOOTSTRAPPING_HOST_SLOT = 1;
 
     /**
      * Whether the broker group (Raft group) has existed before, according to sources other than the Raft logs. Without
@@ -55,7 +55,7 @@ record MembershipPlanner(
     MembershipPlanner {
         reports = Collections.unmodifiableSortedMap(new TreeMap<>(reports));
         failuresBySlot = Collections.unmodifiableSortedMap(new TreeMap<>(failuresBySlot));
-        if (!reports.containsKey(hosts.ownSlot())
+        if (!reports.containsKey(hosts.ownHostSlot())
                 || reports.size() + failuresBySlot.size() != hosts.addresses().size()) {
             throw new IllegalArgumentException(
                     "reports " + reports.keySet() + " and failures " + failuresBySlot.keySet() + " do not cover "
@@ -100,7 +100,7 @@ record MembershipPlanner(
                 return Optional.of(broker + " belongs to broker group " + report.groupName() + ", not "
                         + ownReport().groupName() + ": correct 'hosts' or 'group'");
             }
-            if (HostList.slotOf(report.id()) != entry.getKey()) {
+            if (HostList.hostSlotOf(report.id()) != entry.getKey()) {
                 return Optional.of(broker + " is replica " + report.id() + ", but is at position " + entry.getKey()
                         + " of 'hosts': use the same list on all hosts, and check 'self'");
             }
@@ -112,43 +112,44 @@ record MembershipPlanner(
         if (!failuresBySlot.isEmpty()) {
             return new Wait("the data directory is empty; waiting for " + describeMissingHosts());
         }
-        if (ownReport().id() != hosts.ownSlot()) {
+        if (ownReport().id() != hosts.ownHostSlot()) {
             // To bootstrap the Raft group, each host must use its initial replica ID: its position in the host list.
-            return new MembershipStep.ChangeId(hosts.ownSlot());
+            return new MembershipStep.ChangeId(hosts.ownHostSlot());
         }
         if (hosts.bootstrapAt().isEmpty()) {
-            return needsBootstrapCommand("bootstrap.at is not set");
+            return blockUntilManualBootstrap("bootstrap.at is not set");
         }
         Instant at = hosts.bootstrapAt().get();
         if (history == History.EXISTED) {
-            return needsBootstrapCommand("broker group " + ownReport().groupName() + " has existed before");
+            return blockUntilManualBootstrap("broker group " + ownReport().groupName() + " has existed before");
         }
         if (!hosts.isBootstrapPeriod(now)) {
             return now.isBefore(at)
                     ? new Wait("all hosts are empty; waiting for bootstrap.at, which is " + at)
-                    : needsBootstrapCommand("the hour after bootstrap.at (" + at + ") has passed");
+                    : blockUntilManualBootstrap("the hour after bootstrap.at (" + at + ") has passed");
         }
         if (history == History.UNKNOWN) {
             return new Wait("all hosts are empty; waiting for a name server to confirm that broker group "
                     + ownReport().groupName() + " is new");
         }
-        if (hosts.ownSlot() != BOOTSTRAPPING_SLOT) {
-            return new Wait("all hosts are empty; waiting for the broker at " + adminAddress(BOOTSTRAPPING_SLOT)
+        if (hosts.ownHostSlot() != BOOTSTRAPPING_HOST_SLOT) {
+            return new Wait("all hosts are empty; waiting for the broker at " + adminAddress(BOOTSTRAPPING_HOST_SLOT)
                     + " to create the broker group");
         }
         return new MembershipStep.Bootstrap();
     }
 
-    private MembershipStep needsBootstrapCommand(String cause) {
+    private MembershipStep blockUntilManualBootstrap(String cause) {
         return new Blocked("all hosts are empty, and " + cause + ". If they should have data, check that their disks"
                 + " are mounted. To create a new, empty broker group, run: argosy raft bootstrap --admin "
-                + adminAddress(BOOTSTRAPPING_SLOT) + " --secret-file " + ShellQuoting.quote(secretFile.toString()));
+                + adminAddress(BOOTSTRAPPING_HOST_SLOT) + " --secret-file "
+                + ShellQuoting.quote(secretFile.toString()));
     }
 
     private MembershipStep planWithoutLeader(SortedMap<Integer, GroupView> views) {
         if (ownReport()
                 .group()
-                .flatMap(view -> view.memberByStore(ownReport().storeId()))
+                .flatMap(view -> view.memberByStoreUuid(ownReport().storeId()))
                 .filter(Member::voter)
                 .isPresent()) {
             return new MembershipStep.None();
@@ -157,7 +158,7 @@ record MembershipPlanner(
         // replica's vote.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
             if (ownReport().group().isEmpty()
-                    && view.getValue().memberByStore(ownReport().storeId()).isPresent()) {
+                    && view.getValue().memberByStoreUuid(ownReport().storeId()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
         }
@@ -181,15 +182,15 @@ record MembershipPlanner(
     }
 
     private MembershipStep planWithLeader(int leaderSlot, GroupView leader) {
-        Optional<Member> member = leader.memberByStore(ownReport().storeId());
+        Optional<Member> member = leader.memberByStoreUuid(ownReport().storeId());
         if (member.isEmpty()) {
             return planAsNonMember(leaderSlot, leader);
         }
         if (member.get().id() != ownReport().id()) {
-            return HostList.slotOf(member.get().id()) == hosts.ownSlot()
+            return HostList.hostSlotOf(member.get().id()) == hosts.ownHostSlot()
                     ? new MembershipStep.ChangeId(member.get().id())
                     : new Blocked("the data directory belongs to replica "
-                            + member.get().id() + ", but this broker is at position " + hosts.ownSlot()
+                            + member.get().id() + ", but this broker is at position " + hosts.ownHostSlot()
                             + " of 'hosts': restore the order of the list, and check 'self'");
         }
         return ownReport().group().isEmpty()
@@ -199,12 +200,12 @@ record MembershipPlanner(
 
     private MembershipStep planAsNonMember(int leaderSlot, GroupView leader) {
         int unusedId = Stream.concat(leader.members().stream().map(Member::id), leader.retiredIds().stream())
-                .filter(id -> HostList.slotOf(id) == hosts.ownSlot())
+                .filter(id -> HostList.hostSlotOf(id) == hosts.ownHostSlot())
                 .max(Comparator.naturalOrder())
                 .map(id -> id + HostList.REPLICA_ID_STEP)
-                .orElse(hosts.ownSlot());
+                .orElse(hosts.ownHostSlot());
         if (ownReport().id() >= unusedId) {
-            return unlessSlotIsInUse(leader, new MembershipStep.Join(leaderSlot));
+            return blockIfHostSlotIsTaken(leader, new MembershipStep.Join(leaderSlot));
         }
         if (!ownReport().wasNeverMember()) {
             return new Blocked("replica " + ownReport().id() + " was removed from the broker group or replaced, and its"
@@ -213,7 +214,7 @@ record MembershipPlanner(
         }
         return unusedId <= ReplicaId.MAX
                 ? new MembershipStep.ChangeId(unusedId)
-                : new Blocked("position " + hosts.ownSlot() + " of 'hosts' has used all its replica IDs: add a"
+                : new Blocked("position " + hosts.ownHostSlot() + " of 'hosts' has used all its replica IDs: add a"
                         + " replica by appending a host to the list");
     }
 
@@ -230,10 +231,10 @@ record MembershipPlanner(
         // returns with an old disk must not remove its own replacement.
         Optional<Integer> older = leader.members().stream()
                 .map(Member::id)
-                .filter(id -> HostList.slotOf(id) == hosts.ownSlot() && id < self.id())
+                .filter(id -> HostList.hostSlotOf(id) == hosts.ownHostSlot() && id < self.id())
                 .min(Comparator.naturalOrder());
         if (older.isPresent()) {
-            return unlessSlotIsInUse(leader, new MembershipStep.Remove(leaderSlot, older.get()));
+            return blockIfHostSlotIsTaken(leader, new MembershipStep.Remove(leaderSlot, older.get()));
         }
         return self.voter() ? new MembershipStep.None() : new MembershipStep.Promote(leaderSlot);
     }
@@ -243,9 +244,9 @@ record MembershipPlanner(
      * operator must intervene. This happens, for example, if a machine was replaced and then returns with an empty disk
      * and its old host list.
      */
-    private MembershipStep unlessSlotIsInUse(GroupView leader, MembershipStep step) {
+    private MembershipStep blockIfHostSlotIsTaken(GroupView leader, MembershipStep step) {
         return leader.responsiveIds().stream()
-                .filter(id -> HostList.slotOf(id) == hosts.ownSlot()
+                .filter(id -> HostList.hostSlotOf(id) == hosts.ownHostSlot()
                         && id != ownReport().id())
                 .findFirst()
                 .<MembershipStep>map(id -> new Blocked("replica " + id + " is still running on another machine, and has"
@@ -254,7 +255,7 @@ record MembershipPlanner(
     }
 
     private ReplicaReport ownReport() {
-        return Objects.requireNonNull(reports.get(hosts.ownSlot()));
+        return Objects.requireNonNull(reports.get(hosts.ownHostSlot()));
     }
 
     private HostPort adminAddress(int slot) {

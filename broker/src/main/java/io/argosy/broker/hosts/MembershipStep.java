@@ -17,19 +17,19 @@ sealed interface MembershipStep {
 
     /**
      * Completes a bootstrap that already lists this replica as a member, by copying the initial Raft membership from
-     * another host. {@code sourceSlot} is that host's position in the host list.
+     * another host. {@code sourceHostSlot} is that host's position in the host list.
      */
-    record FinishBootstrap(int sourceSlot) implements MembershipStep {}
+    record FinishBootstrap(int sourceHostSlot) implements MembershipStep {}
 
     /** Stores a new replica ID in the data directory, and restarts the broker with that ID. */
     record ChangeId(int id) implements MembershipStep {}
 
     /** Asks the leader to add this replica as a learner. */
-    record Join(int leaderSlot) implements MembershipStep {}
+    record Join(int leaderHostSlot) implements MembershipStep {}
 
     /** Asks the leader to remove a member that this host ran earlier, with a previous data directory. */
-    record Remove(int leaderSlot, int id) implements MembershipStep {}
+    record Remove(int leaderHostSlot, int id) implements MembershipStep {}
 
     /** Asks the leader to make this replica a voter. */
-    record Promote(int leaderSlot) implements MembershipStep {}
+    record Promote(int leaderHostSlot) implements MembershipStep {}
 }

@@ -46,7 +46,7 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
                 ? List.of(Integer.parseInt(self))
                 : matchingSlots(hosts, entry -> entry.equals(HostEntry.parse(self)));
         if (slots.isEmpty()) {
-            slots = matchingSlots(hosts, entry -> isSameName(entry.host(), self));
+            slots = matchingSlots(hosts, entry -> isSameHostName(entry.host(), self));
         }
         if (slots.size() != 1 || slots.get(0) > hosts.size()) {
             throw new IllegalArgumentException("'" + self + "' matches " + (slots.size() > 1 ? "several" : "none")
@@ -63,7 +63,7 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
      */
     public int detectLocalSlot(List<HostEntry> hosts) {
         Optional<String> name = hostName.get();
-        List<Integer> slots = name.map(own -> matchingSlots(hosts, entry -> isSameName(entry.host(), own)))
+        List<Integer> slots = name.map(own -> matchingSlots(hosts, entry -> isSameHostName(entry.host(), own)))
                 .filter(found -> found.size() == 1)
                 .orElseGet(() -> matchingSlots(hosts, entry -> isLocal.test(entry.host())));
         if (slots.size() != 1) {
@@ -84,13 +84,13 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
     }
 
     /** A short name matches its full form, such as "a" and "a.example.com". */
-    private static boolean isSameName(String one, String other) {
+    private static boolean isSameHostName(String one, String other) {
         String a = one.toLowerCase(Locale.ROOT);
         String b = other.toLowerCase(Locale.ROOT);
-        return a.equals(b) || isFirstLabel(a, b) || isFirstLabel(b, a);
+        return a.equals(b) || isFirstDnsLabelOf(a, b) || isFirstDnsLabelOf(b, a);
     }
 
-    private static boolean isFirstLabel(String label, String name) {
+    private static boolean isFirstDnsLabelOf(String label, String name) {
         return !IP_ADDRESS.matcher(name).matches() && label.indexOf('.') < 0 && name.startsWith(label + ".");
     }
 

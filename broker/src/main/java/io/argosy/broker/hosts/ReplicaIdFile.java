@@ -43,7 +43,7 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
             }
             String text = StandardCharsets.US_ASCII.decode(bytes.flip()).toString();
             int id = new ReplicaId(Integer.parseInt(text.strip())).value();
-            if (HostList.slotOf(id) != slot) {
+            if (HostList.hostSlotOf(id) != slot) {
                 throw wrongHostError(id, slot);
             }
             return id;
@@ -63,7 +63,7 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
         String owner = "data directory " + dataDirectory + " belongs to replica " + id;
         return new ServerStartException(
                 ExitCode.DATA_FOLDER_REFUSED,
-                HostList.slotOf(id) == slot
+                HostList.hostSlotOf(id) == slot
                         ? owner + ": write that number into " + path()
                         : owner + ", but this broker is at position " + slot + " of 'hosts'. Restore the order of"
                                 + " 'hosts' and check 'self', or empty the data directory to join as a new replica");

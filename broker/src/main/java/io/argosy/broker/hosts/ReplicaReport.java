@@ -44,7 +44,7 @@ record ReplicaReport(String groupName, int id, UUID storeId, Optional<GroupView>
             responsiveIds = List.copyOf(responsiveIds);
         }
 
-        Optional<Member> memberByStore(UUID store) {
+        Optional<Member> memberByStoreUuid(UUID store) {
             return members.stream()
                     .filter(member -> member.storeId.equals(store))
                     .findFirst();
@@ -65,10 +65,10 @@ record ReplicaReport(String groupName, int id, UUID storeId, Optional<GroupView>
                 groupName,
                 status.self().value(),
                 status.storeUuid(),
-                status.membership().map(membership -> view(status, membership)));
+                status.membership().map(membership -> toGroupView(status, membership)));
     }
 
-    private static GroupView view(RaftStatus status, Membership membership) {
+    private static GroupView toGroupView(RaftStatus status, Membership membership) {
         List<Member> members = membership.members().stream()
                 .map(member -> new Member(
                         member.id().value(),
@@ -111,10 +111,10 @@ record ReplicaReport(String groupName, int id, UUID storeId, Optional<GroupView>
                 response.getGroupName(),
                 response.getReplicaId(),
                 uuid(response.getStoreUuid()),
-                response.getGroupUuid().isEmpty() ? Optional.empty() : Optional.of(view(response)));
+                response.getGroupUuid().isEmpty() ? Optional.empty() : Optional.of(toGroupView(response)));
     }
 
-    private static GroupView view(DescribeReplicaResponse response) {
+    private static GroupView toGroupView(DescribeReplicaResponse response) {
         List<Member> members = response.getMembersList().stream()
                 .map(member -> new Member(
                         member.getReplicaId(),
@@ -152,7 +152,7 @@ record ReplicaReport(String groupName, int id, UUID storeId, Optional<GroupView>
      */
     boolean wasNeverMember() {
         return group.map(view ->
-                        view.lastIndex <= 1 && view.memberByStore(storeId).isEmpty())
+                        view.lastIndex <= 1 && view.memberByStoreUuid(storeId).isEmpty())
                 .orElse(true);
     }
 }

@@ -47,24 +47,24 @@ final class ConsumeModeTracker {
 
     /** Returns whether the consumer group's latest consumer used broadcast mode, even if it has stopped. */
     boolean isBroadcast(String group) {
-        return replicator.get(broadcastKey(group)) != 0;
+        return replicator.get(broadcastModeMetadataKey(group)) != 0;
     }
 
-    void setBroadcasts(String user, String group, boolean broadcasts) {
-        replicator.put(user, broadcastKey(group), broadcasts ? 1 : 0);
+    void setBroadcastMode(String user, String group, boolean broadcasts) {
+        replicator.put(user, broadcastModeMetadataKey(group), broadcasts ? 1 : 0);
     }
 
     /** Deletes the consumer group's broadcast and connected marks. */
     void removeGroup(String group) {
-        replicator.remove(broadcastKey(group));
-        replicator.remove(connectedKey(group));
+        replicator.remove(broadcastModeMetadataKey(group));
+        replicator.remove(connectedGroupMetadataKey(group));
     }
 
     /** Replicates that the consumer group has a connected pull or remoting consumer. */
     void onConnected(String user, String group) {
         long number = term().number;
         watch(group);
-        UUID key = connectedKey(group);
+        UUID key = connectedGroupMetadataKey(group);
         if (replicator.get(key) == 0) {
             replicator.put(user, key, number);
         }
@@ -81,7 +81,7 @@ final class ConsumeModeTracker {
      *
      * @param usersByGroup for each consumer group, the user of one of its connected consumers
      */
-    void retainConnected(Map<String, String> usersByGroup) {
+    void replaceConnectedGroups(Map<String, String> usersByGroup) {
         usersByGroup.forEach((group, user) -> onConnected(user, group));
         Set<String> left;
         synchronized (this) {
@@ -94,7 +94,7 @@ final class ConsumeModeTracker {
             if (reconnectTimeLeft(group).isPresent()) {
                 watch(group);
             } else {
-                replicator.remove(connectedKey(group));
+                replicator.remove(connectedGroupMetadataKey(group));
             }
         }
     }
@@ -105,7 +105,7 @@ final class ConsumeModeTracker {
      */
     Optional<Duration> reconnectTimeLeft(String group) {
         Term now = term();
-        long since = replicator.get(connectedKey(group));
+        long since = replicator.get(connectedGroupMetadataKey(group));
         Duration left = ClientRegistry.NEW_LEADER_GRACE.minusNanos(nanoClock.getAsLong() - now.startNanos);
         return since == 0 || since == now.number || left.isNegative() ? Optional.empty() : Optional.of(left);
     }
@@ -121,11 +121,11 @@ final class ConsumeModeTracker {
         return term;
     }
 
-    private static UUID broadcastKey(String group) {
+    private static UUID broadcastModeMetadataKey(String group) {
         return PerUserLruCache.key("broadcasts", group).digest();
     }
 
-    private static UUID connectedKey(String group) {
+    private static UUID connectedGroupMetadataKey(String group) {
         return PerUserLruCache.key("connected", group).digest();
     }
 }

@@ -96,7 +96,7 @@ public final class LeaderWiring {
      * @param timers the timers for queue assignments, consumer group membership and queue locks
      * @param responseBudget the limit on memory held by responses, shared by all client reads
      * @param autoCreateGuard what this broker knows about the other broker groups of the cluster
-     * @param hold an upper limit on the feature level that this replica advertises
+     * @param featureLevelHold an upper limit on the feature level that this replica advertises
      * @param clockSkewChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
      *     wrong clock would have been detected
      */
@@ -108,14 +108,14 @@ public final class LeaderWiring {
             ReplicatedState state,
             ResourceAuthorizer authorizer,
             TopicDefaults topicDefaults,
-            Duration groupExpiry,
+            Duration consumerGroupExpiry,
             RetentionConfig retention,
             LeaderExecutors executors,
             MonotonicScheduler timers,
             ByteBudget responseBudget,
             LeaderMemoryBudget memory,
             TopicAutoCreateGuard autoCreateGuard,
-            FeatureLevelHold hold,
+            FeatureLevelHold featureLevelHold,
             BackupEnvironment backup,
             InstantSource clock,
             BooleanSupplier clockSkewChecked,
@@ -137,12 +137,12 @@ public final class LeaderWiring {
     private final ReserveAllocator reserves;
     private final LogRetention retention;
     private final ReserveGate gate;
-    private final OrphanedMessageCanceler orphans;
+    private final OrphanedMessageCanceler orphanedMessageCanceler;
     private final Archiver archiver;
     private final FeatureLevelComponents featureLevelComponents;
     private final TransactionResolver transactionResolver;
     private final PublishTopicResolver topicResolver;
-    private final ConsumerGroupExpiry groupExpiry;
+    private final ConsumerGroupExpiry consumerGroupExpiry;
     private final DeletedResourcePurger purger;
     private final QueueAssignmentCoordinator assignmentCoordinator;
     private final MessagingApi api;
@@ -165,7 +165,7 @@ public final class LeaderWiring {
         clients = new ClientRegistry(
                 dependencies.self.value(),
                 dependencies.nanoClock,
-                dependencies.memory.of(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
+                dependencies.memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
         topicAccess = new TopicAccessChecker(state.topics(), fence.wrapAuthorizer(dependencies.authorizer));
         service = lifecycle.add(
                 "consuming",
@@ -197,7 +197,7 @@ public final class LeaderWiring {
                         new QueueReader(dependencies.log, state.topics(), state.savedMessages()),
                         dependencies.executors.newEventLoop("consume")));
         remotingGroupCoordinator = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
-        service.setRemotingReadCheck(remotingGroupCoordinator::isConsuming);
+        service.setReadViaRemotingPredicate(remotingGroupCoordinator::isConsuming);
         service.setPullCoordinator(remotingGroupCoordinator.registry());
         metadataReplicator = new ConsumerMetadataReplicator(
                 state.consumers(),
@@ -212,9 +212,9 @@ public final class LeaderWiring {
                 remotingGroupCoordinator.registry(),
                 state.consumerGroups(),
                 new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock));
-        service.setRemotePlacements(dependencies.autoCreateGuard::placements);
-        groupExpiry = new ConsumerGroupExpiry(
-                dependencies.groupExpiry,
+        service.setOtherBrokerGroupQueuesLookup(dependencies.autoCreateGuard::placements);
+        consumerGroupExpiry = new ConsumerGroupExpiry(
+                dependencies.consumerGroupExpiry,
                 state.consumerGroups(),
                 () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
@@ -224,7 +224,7 @@ public final class LeaderWiring {
                 },
                 clock,
                 dependencies.nanoClock);
-        backlogs = new TopicBacklogs(state, groupExpiry::isExpired, dependencies.nanoClock);
+        backlogs = new TopicBacklogs(state, consumerGroupExpiry::isExpired, dependencies.nanoClock);
         purger = new DeletedResourcePurger(
                 state,
                 proposer,
@@ -283,12 +283,12 @@ public final class LeaderWiring {
                         dependencies.executors.newTimer("backup")));
         featureLevelComponents = new FeatureLevelComponents(
                 state.features(),
-                dependencies.hold,
+                dependencies.featureLevelHold,
                 new FeatureLevelUpgrader(
                         node,
                         proposer,
                         state.features(),
-                        dependencies.hold,
+                        dependencies.featureLevelHold,
                         new PreUpgradeDataCheck(state.topics(), dependencies.log, clock.millis()),
                         clock,
                         dependencies.nanoClock));
@@ -310,7 +310,7 @@ public final class LeaderWiring {
                 clock,
                 dependencies.executors.workers());
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
-        orphans = new OrphanedMessageCanceler(
+        orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
                 dependencies.group,
@@ -321,7 +321,7 @@ public final class LeaderWiring {
         ConsumerGroupAccess groups = new ConsumerGroupAccess(
                 state.consumerGroups()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
-                service::withGroup);
+                service::ensureGroupThenRun);
         assignmentCoordinator =
                 new QueueAssignmentCoordinator(state.topics(), groups, topicAccess, leadership, dependencies.timers);
         api = new MessagingApi(
@@ -385,7 +385,7 @@ public final class LeaderWiring {
                         dependencies.state.topics(),
                         new DeliveredMessageEncoder(dependencies.group),
                         checkEncoder,
-                        dependencies.memory.of(LeaderMemoryBudget.Category.PRODUCER_QUESTIONS),
+                        dependencies.memory.accountFor(LeaderMemoryBudget.Category.PRODUCER_QUESTIONS),
                         dependencies.clock,
                         dependencies.executors.newTimer("transaction-checks")));
         onCheckSource.accept(transactionChecks);
@@ -399,11 +399,11 @@ public final class LeaderWiring {
      *
      * @param featureLevel asks another replica for its feature level
      */
-    public void runChecks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
+    public void runPeriodicTasks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         featureLevelComponents.upgrader().pollAndUpgradeIfDue(featureLevel);
-        groupExpiry.check();
+        consumerGroupExpiry.check();
         purger.purgeExpired();
-        orphans.continueScan();
+        orphanedMessageCanceler.continueScan();
         gate.recheckBlockedTopics();
         deletionMonitor.scan(leadership.view().isLeader());
         reserves.refreshIfDue(leadership.view().isLeader(), dependencies.nanoClock.getAsLong());

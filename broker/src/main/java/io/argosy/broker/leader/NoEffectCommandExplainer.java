@@ -48,25 +48,25 @@ public final class NoEffectCommandExplainer {
      * @param sequence a number that increases with each join. If several users have joined with the same group and
      *     client ID, the latest join determines the type.
      */
-    private record Admission(Kind kind, long sequence) {}
+    private record ConsumerKindRecord(Kind kind, long sequence) {}
 
     private final ClientRegistry clients;
-    private final RemotingGroupRegistry remoting;
+    private final RemotingGroupRegistry remotingGroups;
     private final ConsumerGroupTable groupTable;
     private final ConsumeModeTracker consumeModes;
 
     /** The type (push, pull or broadcast) of each remoting consumer, by user, consumer group and client ID. */
-    private final PerUserLruCache<Admission> consumerKinds = new PerUserLruCache<>(CLIENTS_MAX);
+    private final PerUserLruCache<ConsumerKindRecord> consumerKinds = new PerUserLruCache<>(CLIENTS_MAX);
 
     private final AtomicLong admissionCounter = new AtomicLong();
 
     NoEffectCommandExplainer(
             ClientRegistry clients,
-            RemotingGroupRegistry remoting,
+            RemotingGroupRegistry remotingGroups,
             ConsumerGroupTable groupTable,
             ConsumeModeTracker consumeModes) {
         this.clients = clients;
-        this.remoting = remoting;
+        this.remotingGroups = remotingGroups;
         this.groupTable = groupTable;
         this.consumeModes = consumeModes;
     }
@@ -75,21 +75,22 @@ public final class NoEffectCommandExplainer {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
         consumerKinds.put(
-                keyOfUser(user, group, caller.clientId()), new Admission(kind, admissionCounter.incrementAndGet()));
-        consumeModes.setBroadcasts(user, group, kind == Kind.BROADCAST);
+                keyOfUser(user, group, caller.clientId()),
+                new ConsumerKindRecord(kind, admissionCounter.incrementAndGet()));
+        consumeModes.setBroadcastMode(user, group, kind == Kind.BROADCAST);
         consumeModes.onConnected(user, group);
     }
 
     /** Replicates which consumer groups broadcast or have consumers, based on the clients connected now. */
     void replicateConsumeModes() {
-        Set<String> remotingGroups = remoting.names();
+        Set<String> remotingGroups = this.remotingGroups.names();
         Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER));
-        remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
-        consumeModes.retainConnected(byOffset);
+        remotingGroups.forEach(group -> this.remotingGroups.user(group).ifPresent(user -> byOffset.put(group, user)));
+        consumeModes.replaceConnectedGroups(byOffset);
         clients.usersByGroup((type, library) -> type != PULL_CONSUMER || library.isArgosy())
                 .forEach((group, user) -> {
                     if (!remotingGroups.contains(group)) {
-                        consumeModes.setBroadcasts(user, group, false);
+                        consumeModes.setBroadcastMode(user, group, false);
                     }
                 });
     }
@@ -117,7 +118,7 @@ public final class NoEffectCommandExplainer {
     }
 
     /** Returns a "try again later" message if consumers may still be reconnecting after a leader change. */
-    public Optional<String> failoverProblem(String group) {
+    public Optional<String> explainConsumersStillReconnecting(String group) {
         return consumeModes
                 .reconnectTimeLeft(group)
                 .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
@@ -126,10 +127,10 @@ public final class NoEffectCommandExplainer {
     }
 
     /** Returns why an offset reset would not affect the consumer group, or empty if it would work. */
-    public Optional<String> seekProblem(String group, TopicView topic) {
+    public Optional<String> explainIneffectiveOffsetReset(String group, TopicView topic) {
         Set<String> connected = connectedConsumers(group, topic, groupTable.hasProgress(group, topic.topicId()));
         if (isBroadcast(group, connected)) {
-            return Optional.of(broadcastProblem(group));
+            return Optional.of(explainLocalBroadcastOffsets(group));
         }
         List<String> pulling = clients.list("", Integer.MAX_VALUE, group).stream()
                 .filter(client -> connected.contains(client.clientId()) && isPullConsumer(client))
@@ -137,7 +138,7 @@ public final class NoEffectCommandExplainer {
                 .limit(LISTED_CLIENTS_MAX)
                 .toList();
         return pulling.isEmpty()
-                ? failoverProblem(group)
+                ? explainConsumersStillReconnecting(group)
                 : Optional.of("pull consumers of group " + group + " are connected (" + String.join(", ", pulling)
                         + ") and would overwrite the new offsets: stop them, run this command again and restart them,"
                         + " or call seek() in the application. A killed consumer is considered connected for up to 2"
@@ -145,13 +146,13 @@ public final class NoEffectCommandExplainer {
     }
 
     /** Returns why the consumer group would receive a manually dead-lettered message anyway, if it would. */
-    public Optional<String> deadLetterProblem(String group, TopicView topic, int queueId, long offset) {
+    public Optional<String> explainIneffectiveDeadLettering(String group, TopicView topic, int queueId, long offset) {
         Set<String> connected = connectedConsumers(group, topic, false);
         if (isBroadcast(group, connected)) {
-            return Optional.of(broadcastProblem(group));
+            return Optional.of(explainLocalBroadcastOffsets(group));
         }
         if (connected.isEmpty() && !commitsOffsets(group, topic, queueId)) {
-            return failoverProblem(group);
+            return explainConsumersStillReconnecting(group);
         }
         return Optional.of("consumer group " + group + " has pull or RocketMQ remoting consumers, which would still"
                 + " receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
@@ -159,14 +160,14 @@ public final class NoEffectCommandExplainer {
     }
 
     /** Returns why the consumers would ignore a start position set with {@code --from}, if they would. */
-    public Optional<String> startPositionProblem(String group) {
+    public Optional<String> explainIneffectiveStartPosition(String group) {
         return consumeModes.isBroadcast(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
                         + " setConsumeFromWhere() in the application" + staleBroadcastModeHint(group))
                 : Optional.empty();
     }
 
-    private static String broadcastProblem(String group) {
+    private static String explainLocalBroadcastOffsets(String group) {
         return "consumer group " + group + " has broadcast consumers, which store their offsets locally: stop each"
                 + " consumer, edit or delete its offsets.json under ~/.rocketmq_offsets, and restart it"
                 + staleBroadcastModeHint(group);
@@ -199,8 +200,8 @@ public final class NoEffectCommandExplainer {
 
     private Kind kind(String group, String clientId) {
         return consumerKinds.getOfAllUsers(PerUserLruCache.key(group, clientId).digest()).stream()
-                .max(Comparator.comparingLong(Admission::sequence))
-                .map(Admission::kind)
+                .max(Comparator.comparingLong(ConsumerKindRecord::sequence))
+                .map(ConsumerKindRecord::kind)
                 .orElse(Kind.PUSH);
     }
 
@@ -208,7 +209,7 @@ public final class NoEffectCommandExplainer {
     private boolean commitsOffsets(String group, TopicView topic, int queueId) {
         Map<Integer, QueueProgress> queues = groupTable.copyProgress(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);
-        return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
+        return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::hasStartOffset))
                 || (queue != null
                         && queue.usesCommittedOffset()
                         && queue.pullOffset().orElse(0) > queue.baseOffset());

@@ -53,7 +53,7 @@ public final class BackupMetrics {
         metrics.registerCounter(
                 "argosy.backup.gaps",
                 "Gaps that the backup of the broker group has ever had",
-                () -> table.current().gapsTotal());
+                () -> table.current().totalGapCount());
         metrics.registerCounter(
                 "argosy.backup.errors", "Failed backup tasks, such as requests to the store", archiver::errorCount);
     }

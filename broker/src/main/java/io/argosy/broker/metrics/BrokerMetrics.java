@@ -107,7 +107,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Wraps the disk so that its fsyncs are timed. */
-    public Disk metered(Disk disk) {
+    public Disk meteredDisk(Disk disk) {
         return new MeteredDisk(
                 disk,
                 latencyTimer(
@@ -127,7 +127,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Wraps the RPC handlers so that they record latency, errors and delivered messages. */
-    public Map<String, LeaderOnlyRpcMethod> metered(Map<String, LeaderOnlyRpcMethod> calls) {
+    public Map<String, LeaderOnlyRpcMethod> meteredDisk(Map<String, LeaderOnlyRpcMethod> calls) {
         Counter delivered = Counter.builder("argosy.deliver")
                 .description("Messages delivered to consumers (leader only)")
                 .register(registry);
@@ -352,7 +352,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 "argosy.transactions.parked",
                 "Transactions that are still open after all status checks (leader only), counted up to "
                         + OverdueMessageGauges.PARKED_TRANSACTIONS_MAX,
-                () -> leading.getAsBoolean() ? issue.countParkedTransactions() : 0);
+                () -> leading.getAsBoolean() ? issue.countTransactionsNoLongerChecked() : 0);
     }
 
     /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */
@@ -362,7 +362,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                     "argosy.working.memory.bytes",
                     "Estimated heap used to track in-flight messages and backlogs",
                     Tags.of("use", use.label()),
-                    () -> memory.of(use).categoryBytes());
+                    () -> memory.accountFor(use).categoryBytes());
         }
         registerGauge(
                 "argosy.working.memory.bytes.max",

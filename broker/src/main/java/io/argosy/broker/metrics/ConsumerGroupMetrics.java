@@ -46,8 +46,8 @@ public final class ConsumerGroupMetrics {
     private final MultiGauge backoffGauge;
     private final MultiGauge paused;
     private final MultiGauge pendingRetries;
-    private final MultiGauge filterRejected;
-    private final TaggedCounterFamily deletedUnread;
+    private final MultiGauge rejectedFilterGauge;
+    private final TaggedCounterFamily deletedUnreadMessages;
     private final TaggedCounterFamily deadLetters;
     private final TaggedCounterFamily retries;
     private final AtomicInteger omittedGroups = new AtomicInteger();
@@ -55,7 +55,7 @@ public final class ConsumerGroupMetrics {
     /**
      * The data sources of the consumer group metrics.
      *
-     * @param losses the counts of messages that were deleted unread, largest first; reported even for groups that the
+     * @param unreadMessageLosses the counts of messages that were deleted unread, largest first; reported even for groups that the
      *     limit on the number of metrics leaves out
      * @param deadLetters returns the total number of a group's dead-letter messages
      * @param retries returns the counts of a group's retry topic, given its name and progress; empty if unknown
@@ -66,14 +66,14 @@ public final class ConsumerGroupMetrics {
             ConsumerGroupViews groups,
             IntFunction<String> topicName,
             TopicProgress.StoreTimes storeTimes,
-            Supplier<List<Loss>> losses,
+            Supplier<List<Loss>> unreadMessageLosses,
             ToLongFunction<String> deadLetters,
             BiFunction<String, List<QueueView>, Optional<RetryCounts>> retries,
             Supplier<Set<String>> invalidFilterGroups,
             BiPredicate<String, Integer> isBackingOff,
             InstantSource clock) {}
 
-    private volatile boolean countsReplicated;
+    private volatile boolean deletionCountsReplicated;
 
     ConsumerGroupMetrics(MeterRegistry registry, Sources sources) {
         this.sources = sources;
@@ -94,12 +94,12 @@ public final class ConsumerGroupMetrics {
         this.paused = MultiGauge.builder("argosy.group.paused")
                 .description("1 while the consumer group is paused")
                 .register(registry);
-        this.filterRejected = MultiGauge.builder("argosy.group.filter.refused")
+        this.rejectedFilterGauge = MultiGauge.builder("argosy.group.filter.refused")
                 .description(
                         "1 while a consumer of the group receives nothing from a topic because its filter was rejected")
                 .register(registry);
         // This counter keeps its highest value, because Prometheus would interpret a decrease as a process restart.
-        this.deletedUnread = new TaggedCounterFamily(
+        this.deletedUnreadMessages = new TaggedCounterFamily(
                 registry,
                 "argosy.group.deleted.unread",
                 "Messages deleted before the consumer group read them, because their retention period ended or"
@@ -128,10 +128,10 @@ public final class ConsumerGroupMetrics {
     }
 
     void update() {
-        if (!countsReplicated && sources.groups.hasReplicatedDeletionCounts()) {
+        if (!deletionCountsReplicated && sources.groups.hasReplicatedDeletionCounts()) {
             // The counts were reset, so their earlier maximum would hide new losses.
-            countsReplicated = true;
-            deletedUnread.update(Map.of());
+            deletionCountsReplicated = true;
+            deletedUnreadMessages.update(Map.of());
         }
         List<MultiGauge.Row<?>> lags = new ArrayList<>();
         List<MultiGauge.Row<?>> ages = new ArrayList<>();
@@ -159,7 +159,7 @@ public final class ConsumerGroupMetrics {
                     sources.groups.group(name).map(GroupView::queues).orElse(List.of());
             sources.retries.apply(name, queues).ifPresent(counts -> {
                 pending.add(MultiGauge.Row.of(group, counts.pending()));
-                enqueuedRetries.put(group, counts.enqueued());
+                enqueuedRetries.put(group, counts.totalEnqueued());
             });
             for (TopicProgress progress : TopicProgress.of(queues, sources.storeTimes)) {
                 Tags tags = groupTopicTags(name, sources.topicName.apply(progress.topicId()));
@@ -174,7 +174,7 @@ public final class ConsumerGroupMetrics {
         }
         recordOmittedGroups(names.size() - told, told);
         if (told < names.size()) {
-            sources.losses.get().stream()
+            sources.unreadMessageLosses.get().stream()
                     .limit(GROUP_TOPICS_MAX)
                     .forEach(loss -> losses.putIfAbsent(
                             groupTopicTags(loss.group(), loss.topic().name()), loss.messages()));
@@ -184,8 +184,8 @@ public final class ConsumerGroupMetrics {
         inFlight.register(inFlights, true);
         backoffGauge.register(waiting, true);
         paused.register(pauses, true);
-        filterRejected.register(rejectedFilterRows(names.subList(0, told)), true);
-        deletedUnread.update(losses);
+        rejectedFilterGauge.register(rejectedFilterRows(names.subList(0, told)), true);
+        deletedUnreadMessages.update(losses);
         deadLetters.update(letters);
         pendingRetries.register(pending, true);
         retries.update(enqueuedRetries);

@@ -45,7 +45,7 @@ final class OverdueMessageGauges {
     }
 
     /** Counts the open transactions that are too old for further status checks. */
-    synchronized int countParkedTransactions() {
+    synchronized int countTransactionsNoLongerChecked() {
         AtomicInteger parked = new AtomicInteger();
         if (pendingTable.totals().messages() > 0) {
             long nowMillis = clock.millis();

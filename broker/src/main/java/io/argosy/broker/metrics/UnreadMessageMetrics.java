@@ -42,25 +42,27 @@ public final class UnreadMessageMetrics {
 
     void update() {
         // After a restart, a sample of 0 would make the stored count look like a new loss.
-        boolean counted = sources.deletions.hasLoadedCounts();
+        boolean counted = sources.deletions.hasLoadedDeletionCounts();
         Map<Tags, Long> counts = new HashMap<>();
         Map<String, MultiGauge.Row<?>> risks = new HashMap<>();
         sources.topics.all().stream().limit(TOPICS_MAX).forEach(topic -> {
             counts.put(Tags.of("topic", topic.name()), 0L);
-            risks.put(topic.name(), riskRow(topic.name(), "", 0));
+            risks.put(topic.name(), topicAtRiskGaugeRow(topic.name(), "", 0));
         });
         sources.deletions.topicLosses().stream()
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
         sources.topicsAtRiskGauge.get().stream().limit(TOPICS_MAX).forEach(risk -> {
             String topic = risk.topic().name();
-            risks.put(topic, riskRow(topic, risk.largestBacklog().topic().name(), 1));
+            risks.put(
+                    topic,
+                    topicAtRiskGaugeRow(topic, risk.largestBacklog().topic().name(), 1));
         });
         deletedCounters.update(counted ? counts : Map.of());
         topicsAtRiskGauge.register(List.copyOf(risks.values()), true);
     }
 
-    private static MultiGauge.Row<?> riskRow(String topic, String largestTopic, int value) {
+    private static MultiGauge.Row<?> topicAtRiskGaugeRow(String topic, String largestTopic, int value) {
         return MultiGauge.Row.of(Tags.of("topic", topic, "largest_topic", largestTopic), value);
     }
 }

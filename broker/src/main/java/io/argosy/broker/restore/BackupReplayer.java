@@ -67,14 +67,14 @@ final class BackupReplayer implements Closeable {
     /**
      * The data of the replica at one moment.
      *
-     * @param knownEndIndex the last entry of the backup, as of the last time that it was readable
-     * @param users the users and permissions in the replayed state
+     * @param lastKnownBackupEndIndex the last entry of the backup, as of the last time that it was readable
+     * @param userSettings the users and permissions in the replayed state
      */
     record ReplayResult(
             Progress progress,
             String timeline,
-            long knownEndIndex,
-            Optional<ReplaceClusterSettings> users,
+            long lastKnownBackupEndIndex,
+            Optional<ReplaceClusterSettings> userSettings,
             SalvageLoss salvageLoss) {}
 
     /**
@@ -104,16 +104,16 @@ final class BackupReplayer implements Closeable {
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private Optional<ReplayTarget> store = Optional.empty();
-    private Optional<ReplayPass> pass = Optional.empty();
+    private Optional<ReplayPass> currentReplayPass = Optional.empty();
     private Optional<Timeline> followedTimeline = Optional.empty();
 
     /** When the replay last found entries that were uploaded while it followed the backup. */
     private OptionalLong lastNewEntryNanos = OptionalLong.empty();
 
     /** Why the last attempt to start again from a checkpoint has failed; empty once a pass has begun. */
-    private Optional<String> installFailure = Optional.empty();
+    private Optional<String> checkpointInstallFailure = Optional.empty();
 
-    private boolean passEndsAtPromotion;
+    private boolean replayingToPromotionIndex;
     private long lastReplayedEntryMillis;
     private long lastReportNanos;
     private long lastFlushNanos;
@@ -157,14 +157,14 @@ final class BackupReplayer implements Closeable {
             if (paused || file.record().hasPromotion()) {
                 return POLL_INTERVAL;
             }
-            if (pass.isEmpty()) {
+            if (currentReplayPass.isEmpty()) {
                 startReplayPass(true);
             }
             if (replayNextChunk()) {
                 return Duration.ZERO;
             }
             flushPeriodically();
-            return pass.isPresent() ? POLL_INTERVAL : RETRY_DELAY;
+            return currentReplayPass.isPresent() ? POLL_INTERVAL : RETRY_DELAY;
         } catch (IOException | RuntimeException e) {
             onReplayFailed(e);
             return RETRY_DELAY;
@@ -211,7 +211,7 @@ final class BackupReplayer implements Closeable {
     private void reclaimTrimmedLogSpace() {
         try {
             if (store.isPresent()) {
-                write(ReplayTarget::flush);
+                modifyStore(ReplayTarget::flush);
             }
         } catch (IOException | RuntimeException e) {
             onReplayFailed(e);
@@ -251,7 +251,7 @@ final class BackupReplayer implements Closeable {
                         "the leader will send the entries that this replica could not replay reason={}",
                         describeFailure(e));
             }
-            finish(promotion);
+            finishReplayForPromotion(promotion);
             return true;
         } catch (IOException | RuntimeException e) {
             onReplayFailed(e);
@@ -264,9 +264,9 @@ final class BackupReplayer implements Closeable {
 
     private boolean advanceToPromotionIndex(Promotion promotion) throws IOException {
         long endIndex = promotion.getEndIndex();
-        if (!passEndsAtPromotion) {
-            passEndsAtPromotion = true;
-            pass = Optional.empty();
+        if (!replayingToPromotionIndex) {
+            replayingToPromotionIndex = true;
+            currentReplayPass = Optional.empty();
             if (!hasDataUpTo(endIndex)
                     || (isOnTimeline(promotion.getTimeline()) && openStore().lastIndex() == endIndex)) {
                 return false;
@@ -276,10 +276,10 @@ final class BackupReplayer implements Closeable {
                 openReplayPass(timeline, endIndex, endIndex);
             }
         }
-        return pass.isPresent() && replayNextChunk();
+        return currentReplayPass.isPresent() && replayNextChunk();
     }
 
-    private void finish(Promotion promotion) throws IOException {
+    private void finishReplayForPromotion(Promotion promotion) throws IOException {
         boolean usable = isOnTimeline(promotion.getTimeline())
                 && file.record().getLostList().equals(promotion.getLostList())
                 && hasDataUpTo(promotion.getEndIndex())
@@ -300,13 +300,13 @@ final class BackupReplayer implements Closeable {
      * @return empty if a checkpoint is necessary but may not be installed
      */
     private Optional<ReplayPass> startReplayPass(boolean mayInstall) throws IOException {
-        pass = Optional.empty();
+        currentReplayPass = Optional.empty();
         if (config.targetTime().isEmpty()) {
             // Open the store before the backup, so that a standby can be promoted while the backup is unreachable.
             boolean unused = hasDataUpTo(Long.MAX_VALUE);
         }
         Timeline timeline = chooseTimeline();
-        RestorePlan plan = plan(timeline);
+        RestorePlan plan = planRestore(timeline);
         long limit = lastIndexToReplay(plan);
         if (!hasDataUpTo(limit)
                 || (!config.salvage() && file.record().getLostCount() > 0)
@@ -319,8 +319,9 @@ final class BackupReplayer implements Closeable {
                 file.update(record -> record.setFenced(true));
             }
             if (!mayInstall) {
-                if (installFailure.isPresent()) {
-                    throw new IOException("the replay cannot start again from a checkpoint: " + installFailure.get());
+                if (checkpointInstallFailure.isPresent()) {
+                    throw new IOException(
+                            "the replay cannot start again from a checkpoint: " + checkpointInstallFailure.get());
                 }
                 reportProgress(RESTORE_STATE_REPLAYING, 0, "");
                 return Optional.empty();
@@ -328,7 +329,7 @@ final class BackupReplayer implements Closeable {
             try {
                 installCheckpoint(timeline, plan, 0);
             } catch (IOException | RuntimeException e) {
-                installFailure = Optional.of(describeFailure(e));
+                checkpointInstallFailure = Optional.of(describeFailure(e));
                 throw e;
             }
         } else if (lastReplayedEntryMillis == 0) {
@@ -337,21 +338,21 @@ final class BackupReplayer implements Closeable {
                     timeline.id(),
                     openStore().lastIndex());
         }
-        installFailure = Optional.empty();
+        checkpointInstallFailure = Optional.empty();
         return Optional.of(openReplayPass(timeline, limit, plan.end().index()));
     }
 
-    private RestorePlan plan(Timeline timeline) throws IOException {
+    private RestorePlan planRestore(Timeline timeline) throws IOException {
         return config.targetTime().isPresent()
                 ? timeline.planRestoreAt(config.targetTime().get().toEpochMilli())
                 : timeline.planLatestRestore();
     }
 
     /** Starts again from a checkpoint that contains the effects of a lost entry. */
-    private void restartAfter(long lostIndex) throws IOException {
+    private void restartFromCheckpointAfter(long lostIndex) throws IOException {
         Timeline timeline = followedTimeline.orElseThrow();
-        RestorePlan plan = plan(timeline);
-        if (plan.checkpoint().index() < lostIndex || passEndsAtPromotion) {
+        RestorePlan plan = planRestore(timeline);
+        if (plan.checkpoint().index() < lostIndex || replayingToPromotionIndex) {
             throw new ArchiveException(
                     "entry " + lostIndex + " is lost and no usable checkpoint follows it, so nothing after "
                             + Instant.ofEpochMilli(openStore().state().machine().entryTimeMillis()) + " can be salvaged"
@@ -372,7 +373,7 @@ final class BackupReplayer implements Closeable {
         file.update(record -> record.setTimeline(timeline.id().toString()));
         ReplayPass begun = new ReplayPass(
                 timeline.read(open.lastIndex() + 1, limit, readAheadExecutor), open.firstIndex() - 1, endIndex);
-        pass = Optional.of(begun);
+        currentReplayPass = Optional.of(begun);
         followedTimeline = Optional.of(timeline);
         return begun;
     }
@@ -442,7 +443,7 @@ final class BackupReplayer implements Closeable {
         if (file.record().getTimeline().isEmpty() || openStore().appliedIndex() > index) {
             return false;
         }
-        write(open -> open.applyLogUpTo(Math.min(index, open.lastIndex())));
+        modifyStore(open -> open.applyLogUpTo(Math.min(index, open.lastIndex())));
         return true;
     }
 
@@ -479,7 +480,7 @@ final class BackupReplayer implements Closeable {
         RestorePlan plan = wanted;
         while (true) {
             try {
-                download(timeline, plan);
+                downloadCheckpoint(timeline, plan);
                 break;
             } catch (DamagedObjectException e) {
                 Optional<RestorePlan> earlier = timeline.planFromEarlierCheckpoint(plan)
@@ -509,7 +510,7 @@ final class BackupReplayer implements Closeable {
                 plan.end().index());
     }
 
-    private void download(Timeline timeline, RestorePlan plan) throws IOException {
+    private void downloadCheckpoint(Timeline timeline, RestorePlan plan) throws IOException {
         long sizeBytes = plan.checkpoint().sizeBytes();
         Progress downloading = new Progress(RESTORE_STATE_REPLAYING, 0, Optional.empty(), lastReplayedEntryMillis, "");
         // A retry keeps showing the earlier failure, unless it has been running for a while.
@@ -517,7 +518,7 @@ final class BackupReplayer implements Closeable {
         lastReportNanos = nanoClock.getAsLong();
         storage.download(timeline, plan.checkpoint(), doneBytes -> {
             requireRunning();
-            if (isReportDue()) {
+            if (isProgressReportDue()) {
                 progress = downloading;
                 log.info("downloading a checkpoint doneBytes={} totalBytes={}", doneBytes, sizeBytes);
             }
@@ -534,13 +535,13 @@ final class BackupReplayer implements Closeable {
 
     /** Replays the next chunk, and returns whether there was one. */
     private boolean replayNextChunk() throws IOException {
-        ReplayPass current = pass.orElseThrow();
+        ReplayPass current = currentReplayPass.orElseThrow();
         EntryReader.Result result = current.reader.next();
         if (result instanceof EntryReader.Entries chunk) {
-            write(open -> Salvage.append(chunk.entries(), open, file));
+            modifyStore(open -> Salvage.appendWithPlaceholders(chunk.entries(), open, file));
             if (openStore().lastIndex()
                     < chunk.previousPosition().index() + chunk.entries().size()) {
-                restartAfter(openStore().lastIndex() + 1);
+                restartFromCheckpointAfter(openStore().lastIndex() + 1);
                 return true;
             }
             lastReplayedEntryMillis =
@@ -548,19 +549,19 @@ final class BackupReplayer implements Closeable {
             if (openStore().lastIndex() > current.endIndex || lastNewEntryNanos.isPresent()) {
                 lastNewEntryNanos = OptionalLong.of(nanoClock.getAsLong());
             }
-            reportReplayed(current);
+            reportReplayProgress(current);
             return true;
         }
-        write(ReplayTarget::sync);
+        modifyStore(ReplayTarget::sync);
         if (result instanceof EntryReader.Finished) {
             reportProgress(RESTORE_STATE_READY, 100, "");
         } else if (result instanceof EntryReader.UpToDate) {
             reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Sealed) {
-            pass = Optional.empty();
+            currentReplayPass = Optional.empty();
             reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Unavailable gap) {
-            pass = Optional.empty();
+            currentReplayPass = Optional.empty();
             reportProgress(
                     openStore().isConsistent() && config.targetTime().isEmpty()
                             ? RESTORE_STATE_FOLLOWING
@@ -590,7 +591,7 @@ final class BackupReplayer implements Closeable {
                 : "";
     }
 
-    private void reportReplayed(ReplayPass current) throws IOException {
+    private void reportReplayProgress(ReplayPass current) throws IOException {
         long lastIndex = openStore().lastIndex();
         if (lastIndex >= current.endIndex) {
             boolean hasTarget = config.targetTime().isPresent();
@@ -600,7 +601,7 @@ final class BackupReplayer implements Closeable {
         }
         int percent = (int) (100 * (lastIndex - current.fromIndex) / (current.endIndex - current.fromIndex));
         reportProgress(RESTORE_STATE_REPLAYING, percent, "");
-        if (isReportDue()) {
+        if (isProgressReportDue()) {
             log.info(
                     "replaying percent={} index={} endIndex={} time={}",
                     percent,
@@ -636,7 +637,7 @@ final class BackupReplayer implements Closeable {
     }
 
     private void onReplayFailed(Exception failure) {
-        pass = Optional.empty();
+        currentReplayPass = Optional.empty();
         if (stopping) {
             return;
         }
@@ -658,7 +659,7 @@ final class BackupReplayer implements Closeable {
         return failure + (cause == null ? "" : ": " + cause.getMessage());
     }
 
-    private boolean isReportDue() {
+    private boolean isProgressReportDue() {
         long now = nanoClock.getAsLong();
         boolean due = now - lastReportNanos >= REPORT_INTERVAL_NANOS;
         lastReportNanos = due ? now : lastReportNanos;
@@ -668,7 +669,7 @@ final class BackupReplayer implements Closeable {
     private void flushPeriodically() throws IOException {
         if (nanoClock.getAsLong() - lastFlushNanos >= FLUSH_INTERVAL_NANOS) {
             lastFlushNanos = nanoClock.getAsLong();
-            write(ReplayTarget::flush);
+            modifyStore(ReplayTarget::flush);
         }
     }
 
@@ -677,7 +678,7 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Changes the store. After a failure, the next use opens the store again, which runs its recovery. */
-    private void write(StoreChange change) throws IOException {
+    private void modifyStore(StoreChange change) throws IOException {
         try {
             ReplayTarget open = openStore();
             change.applyTo(open);

@@ -15,10 +15,13 @@ import java.util.UUID;
  * @param restoredTimeline the timeline that the replica has replayed
  * @param currentTimeline the timeline that the original broker group writes or last wrote, which a take-over seals
  * @param highestTerm the highest Raft term in any readable timeline
- * @param ambiguityReason why another timeline could be the current one; empty if none can
+ * @param ambiguousTimelineReason why another timeline could be the current one; empty if none can
  */
 record BackupView(
-        Timeline restoredTimeline, Timeline currentTimeline, long highestTerm, Optional<String> ambiguityReason) {
+        Timeline restoredTimeline,
+        Timeline currentTimeline,
+        long highestTerm,
+        Optional<String> ambiguousTimelineReason) {
 
     /** Reads the backup for the restored broker group {@code self}. */
     static BackupView read(Archive archive, UUID restoredId, UUID self) throws IOException {
@@ -74,8 +77,8 @@ record BackupView(
      */
     Optional<ReplaceClusterSettings> userSettingsAfter(long index, UUID self) throws IOException {
         JournalHead head = restoredTimeline.head();
-        if (ambiguityReason.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
-            throw new ArchiveException(ambiguityReason.get());
+        if (ambiguousTimelineReason.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
+            throw new ArchiveException(ambiguousTimelineReason.get());
         }
         // The users that a timeline inherits enter its log with the second entry after the fork.
         long containedFrom = Math.max(

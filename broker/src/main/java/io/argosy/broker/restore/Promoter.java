@@ -69,7 +69,7 @@ record Promoter(
     private static final long PENDING_MESSAGE_TICKET_SHIFT_MAX = 1L << 33;
 
     /** Runs the checks without promoting. */
-    PromotionReport check(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
+    PromotionReport dryRunPromotion(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
         List<Peer> peers = pollPeers();
         if (file.record().hasPromotion()) {
             requireSamePromotion(request);
@@ -111,7 +111,7 @@ record Promoter(
             throw new PromotionRejectedException(agreement.waitReason());
         }
         List<Peer> peers = dependencies.peers().queryState(false);
-        agreement.update(peers);
+        agreement.applyPeerResponses(peers);
         return peers;
     }
 
@@ -147,7 +147,7 @@ record Promoter(
                 throw new PromotionRejectedException(
                         "the backup changed during the promotion, and its writer is not fenced: run the command again");
             }
-            agreement.accept(propose(request, checked, caller));
+            agreement.acceptPromotion(propose(request, checked, caller));
         } finally {
             replayer.resume();
         }
@@ -155,9 +155,9 @@ record Promoter(
 
     private Result runChecks(PromoteStandbyRequest request, Supplier<List<Peer>> peers)
             throws PromotionRejectedException, IOException {
-        requireReplayed(replayer.progress());
+        requireReplayedData(replayer.progress());
         ReplayResult replayed = replayer.catchUp();
-        requireReplayed(replayed.progress());
+        requireReplayedData(replayed.progress());
         List<Peer> responses = peers.get();
         return new PromotionChecks(
                         inspector,
@@ -169,7 +169,7 @@ record Promoter(
     }
 
     /** Rejects the request if the replica has no data that could be checked. */
-    private void requireReplayed(Progress progress) throws PromotionRejectedException {
+    private void requireReplayedData(Progress progress) throws PromotionRejectedException {
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED
                 && (dependencies.config().targetTime().isPresent()
                         || progress.position().map(LogPosition::index).orElse(0L) == 0)) {
@@ -220,7 +220,7 @@ record Promoter(
 
     private Promotion propose(PromoteStandbyRequest request, Result checked, PassedOnBy caller) {
         boolean takeOver = request.getTakeOver();
-        String timeline = checked.replayed().timeline();
+        String timeline = checked.replayResult().timeline();
         LogPosition end = checked.logEnd();
         long nowMillis = checked.nowMillis();
         List<PromotionCheck> losses =
@@ -230,13 +230,16 @@ record Promoter(
                 nowMillis,
                 dependencies.random().nextLong(PENDING_MESSAGE_TICKET_SHIFT_MIN, PENDING_MESSAGE_TICKET_SHIFT_MAX),
                 takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
-        List<LostEntries> lost = checked.replayed().salvageLoss().entries();
+        List<LostEntries> lost = checked.replayResult().salvageLoss().lostEntries();
         if (dependencies.config().salvage() || !lost.isEmpty()) {
             commands.addAll(Salvage.postSalvageCommands(lost, nowMillis));
         }
         if (checked.newerUserSettings().isPresent()) {
             commands.addAll(commandsToInstallUsers(
-                    checked.replayed().users(), checked.newerUserSettings().get(), caller, nowMillis));
+                    checked.replayResult().userSettings(),
+                    checked.newerUserSettings().get(),
+                    caller,
+                    nowMillis));
         }
         ChangeNote event = ChangeNote.newBuilder()
                 .setKind(NoteKind.NOTE_KIND_CHANGE)

@@ -44,7 +44,7 @@ import java.util.stream.Collectors;
  */
 final class PromotionChecks {
 
-    static final String REPLAY_CHECK = "replay";
+    static final String REPLAY_CHECK_NAME = "replay";
 
     /**
      * The report, and the checked values from which the promotion is built.
@@ -55,7 +55,7 @@ final class PromotionChecks {
      */
     record Result(
             PromotionReport report,
-            ReplayResult replayed,
+            ReplayResult replayResult,
             LogPosition logEnd,
             Optional<BackupView> backup,
             Optional<ReplaceClusterSettings> newerUserSettings,
@@ -66,7 +66,7 @@ final class PromotionChecks {
     private final ReplicaInspector inspector;
     private final PromoteStandbyRequest request;
     private final Membership membership;
-    private final ReplayResult replayed;
+    private final ReplayResult replayResult;
     private final List<SyncStandbyResponse> memberStates;
 
     private final SortedMap<Integer, ReplicaFacts> replicas = new TreeMap<>();
@@ -85,29 +85,29 @@ final class PromotionChecks {
             ReplicaInspector inspector,
             PromoteStandbyRequest request,
             Membership membership,
-            ReplayResult replayed,
+            ReplayResult replayResult,
             List<SyncStandbyResponse> memberStates) {
         this.dependencies = inspector.dependencies();
         this.config = dependencies.config();
         this.inspector = inspector;
         this.request = request;
         this.membership = membership;
-        this.replayed = replayed;
+        this.replayResult = replayResult;
         this.memberStates = memberStates;
-        this.logEnd = replayed.progress().position().orElseThrow();
+        this.logEnd = replayResult.progress().position().orElseThrow();
     }
 
     /** Runs the checks, given the responses of all other replicas. */
     Result run(List<Peer> peers) throws IOException {
-        extendToLongestReplica();
+        extendToLongestReplicaLog();
         try {
             backup = Optional.of(BackupView.read(
-                    dependencies.archive().open(), UUID.fromString(replayed.timeline()), membership.groupUuid()));
+                    dependencies.archive().open(), UUID.fromString(replayResult.timeline()), membership.groupUuid()));
         } catch (IOException e) {
             backupFailure = Optional.of(e);
         }
         PromotionCheck.Builder users = checkUsers();
-        Optional<ReplaceClusterSettings> effective = newerUserSettings.or(replayed::users);
+        Optional<ReplaceClusterSettings> effective = newerUserSettings.or(replayResult::userSettings);
         ClusterSettings settings = effective.isPresent()
                 ? ClusterSettings.parseFrom(effective.get().content().duplicate())
                 : ClusterSettings.getDefaultInstance();
@@ -118,25 +118,25 @@ final class PromotionChecks {
         }
         PromotionReport.Builder report = PromotionReport.newBuilder()
                 .addChecks(replicas(peers).setName("replicas"))
-                .addChecks(checkReplay().setName(REPLAY_CHECK))
+                .addChecks(checkReplay().setName(REPLAY_CHECK_NAME))
                 .addChecks(checkPrimaryHandedOver().setName("hand-over-mark"))
                 .addChecks(owner.setName("store-owner"))
                 .addChecks(checkUserSecretsDecryptable(settings).setName("cluster-secret"))
                 .addChecks(users.setName("users"))
                 .addChecks(checkSpace().setName("free-space"))
                 .addChecks(checkClocks().setName("clocks"))
-                .setTimeline(replayed.timeline())
+                .setTimeline(replayResult.timeline())
                 .setEndIndex(logEnd.index())
                 .setEndMillis(logEnd.timeMillis())
                 .setFenced(isFenced());
         checkSalvageLoss().ifPresent(check -> report.addChecks(check.setName("salvage")));
         config.targetTime()
                 .ifPresent(time -> report.addChecks(checkRestoreTime(time).setName("restore-time")));
-        return new Result(report.build(), replayed, logEnd, backup, newerUserSettings, nowMillis());
+        return new Result(report.build(), replayResult, logEnd, backup, newerUserSettings, nowMillis());
     }
 
     private boolean hasReplayFailed() {
-        return replayed.progress().state() == RestoreState.RESTORE_STATE_FAILED;
+        return replayResult.progress().state() == RestoreState.RESTORE_STATE_FAILED;
     }
 
     private boolean isFenced() {
@@ -146,11 +146,11 @@ final class PromotionChecks {
     }
 
     /** If this replica cannot read the rest of the backup, another one may have replayed more. */
-    private void extendToLongestReplica() {
+    private void extendToLongestReplicaLog() {
         for (SyncStandbyResponse other : memberStates) {
             RestoreInfo info = other.getInfo();
             if (hasReplayFailed()
-                    && other.getRecord().getTimeline().equals(replayed.timeline())
+                    && other.getRecord().getTimeline().equals(replayResult.timeline())
                     && info.getReplayedIndex() > logEnd.index()) {
                 logEnd = new LogPosition(info.getReplayedIndex(), other.getReplayedTerm(), info.getReplayedMillis(), 0);
             }
@@ -183,26 +183,26 @@ final class PromotionChecks {
     private PromotionCheck.Builder replicas(List<Peer> peers) {
         String unchecked = peers.stream()
                 .filter(peer -> !replicas.containsKey(peer.id()))
-                .map(peer -> peer.name() + " " + uncheckedReason(peer))
+                .map(peer -> peer.name() + " " + peerNotCheckedReason(peer))
                 .collect(Collectors.joining("; "));
         String ofAll = " of " + membership.voters().size() + " replicas";
         if (memberStates.size() + 1 < membership.majority()) {
-            return failed("a promotion needs " + membership.majority() + ofAll + ": " + unchecked);
+            return failedCheck("a promotion needs " + membership.majority() + ofAll + ": " + unchecked);
         }
         if (!failedInspections.isEmpty()) {
-            return failed(String.join("; ", failedInspections) + ": run the command again, or stop that replica");
+            return failedCheck(String.join("; ", failedInspections) + ": run the command again, or stop that replica");
         }
         long targetMillis = config.targetTime().map(Instant::toEpochMilli).orElse(0L);
         for (SyncStandbyResponse member : memberStates) {
             if (member.getInfo().getTargetMillis() != targetMillis) {
-                return failed("replica " + member.getReplicaId()
+                return failedCheck("replica " + member.getReplicaId()
                         + " has another time in restore.to: use the same value and time zone on all replicas");
             }
         }
-        return passed("checked " + replicas.size() + ofAll + (unchecked.isEmpty() ? "" : ": " + unchecked));
+        return passedCheck("checked " + replicas.size() + ofAll + (unchecked.isEmpty() ? "" : ": " + unchecked));
     }
 
-    private String uncheckedReason(Peer peer) {
+    private String peerNotCheckedReason(Peer peer) {
         if (peer.restoreState().filter(memberStates::contains).isPresent()) {
             return "runs an older version";
         }
@@ -221,20 +221,21 @@ final class PromotionChecks {
                         .isPresent();
     }
 
-    private String unreadableReason() {
+    private String backupUnreadableReason() {
         return "the backup is unreadable: " + BackupReplayer.describeFailure(backupFailure.orElseThrow());
     }
 
     private PromotionCheck.Builder checkReplay() {
         String reached = logEnd.time() + " (entry " + logEnd.index() + ")";
         if (config.targetTime().isPresent()) {
-            return passed("restored to " + reached + "; everything later is discarded");
+            return passedCheck("restored to " + reached + "; everything later is discarded");
         }
         if (backup.isEmpty()) {
             var check = dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
-                    "the broker group may lack newer entries than " + reached + ", because " + unreadableReason());
-            return isCopyWithUnreachableBackupStore() && replayed.knownEndIndex() <= logEnd.index()
+                    "the broker group may lack newer entries than " + reached + ", because "
+                            + backupUnreadableReason());
+            return isCopyWithUnreachableBackupStore() && replayResult.lastKnownBackupEndIndex() <= logEnd.index()
                     ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)
                     : check;
         }
@@ -249,17 +250,17 @@ final class PromotionChecks {
                         head, logEnd.index(), head.lastPosition().index());
         if ((chosen || view.restoresCurrentTimeline())
                 && (logEnd.index() >= head.lastPosition().index() || follows)) {
-            return !chosen && view.ambiguityReason().isPresent()
+            return !chosen && view.ambiguousTimelineReason().isPresent()
                     ? dataLossResult(
                             PromotionLoss.NEWER_ENTRIES,
                             "another timeline may have entries after " + reached + ": "
-                                    + view.ambiguityReason().get())
-                    : passed("the backup reaches " + reached
+                                    + view.ambiguousTimelineReason().get())
+                    : passedCheck("the backup reaches " + reached
                             + (request.getExpectedMark().isEmpty()
                                     ? "; anything that the original has not uploaded is lost"
                                     : ""));
         }
-        String problem = replayed.progress().problem();
+        String problem = replayResult.progress().problem();
         return dataLossResult(
                 PromotionLoss.NEWER_ENTRIES,
                 "the replay ends at " + reached + ", but the backup ends at "
@@ -271,26 +272,26 @@ final class PromotionChecks {
     /** A missing mark is not a loss that can be accepted, because the primary still has the data. */
     private PromotionCheck.Builder checkPrimaryHandedOver() {
         if (request.getExpectedMark().isEmpty()) {
-            return passed("no mark is expected, so this promotion is not a planned hand-over");
+            return passedCheck("no mark is expected, so this promotion is not a planned hand-over");
         }
         if (!request.getTakeOver()) {
-            return failed(
+            return failedCheck(
                     "a planned hand-over needs --take-over, because the primary could still cancel it after --copy");
         }
         if (backup.isEmpty()) {
-            return failed(unreadableReason());
+            return failedCheck(backupUnreadableReason());
         }
         HandOverMark mark = HandOverMark.parse(request.getExpectedMark());
         JournalHead current = backup.get().currentTimeline().head();
         if (!mark.timeline().equals(current.timeline())) {
-            return failed(
+            return failedCheck(
                     "the mark is in timeline " + mark.timeline() + ", but the current timeline of " + config.backupUrl()
                             + " is " + current.timeline()
                             + ". Copy the mark from the primary's latest hand-over. If the mark is correct, set"
                             + " restore.from to the primary's backup.url");
         }
         if (!mark.isActiveIn(current)) {
-            return failed(
+            return failedCheck(
                     config.backupUrl() + " does not have the mark " + mark + ": the mark is mistyped, its hand-over was"
                             + " cancelled, or this store is an outdated copy. Run 'argosy backup hand-over' on the primary"
                             + " again, and use the mark that it prints");
@@ -300,26 +301,26 @@ final class PromotionChecks {
                         + config.targetTime().get() + " and discard everything later, omit --expect-mark"
                 : "Remove restore.timeline if it is set, or fix the replay";
         return backup.get().restoresCurrentTimeline() && logEnd.index() >= mark.index()
-                ? passed("the replay has reached the mark " + mark)
-                : failed("the replay ends at entry " + logEnd.index() + " of timeline " + replayed.timeline()
+                ? passedCheck("the replay has reached the mark " + mark)
+                : failedCheck("the replay ends at entry " + logEnd.index() + " of timeline " + replayResult.timeline()
                         + ", before the mark " + mark + ". " + remedy);
     }
 
     /** For a take-over, also inspects the replicas, because they must look for a test object while it exists. */
     private PromotionCheck.Builder checkBackupStoreOwner(InspectStandbyRequest inspection) {
         if (!request.getTakeOver()) {
-            return passed("a copy neither fences the original nor writes to the store");
+            return passedCheck("a copy neither fences the original nor writes to the store");
         }
         if (dependencies.backupArchive().isEmpty()) {
-            return failed(ReplicaInspector.NO_BACKUP_URL);
+            return failedCheck(ReplicaInspector.MISSING_BACKUP_URL_MESSAGE);
         }
         String copy = ". --copy promotes what was replayed, without fencing the original group";
         if (backup.isEmpty()) {
-            return failed(unreadableReason() + copy);
+            return failedCheck(backupUnreadableReason() + copy);
         }
         JournalHead current = backup.get().currentTimeline().head();
         if (current.seal().isPresent() && !isFenced()) {
-            return failed(sealReason(current));
+            return failedCheck(backupSealedReason(current));
         }
         try {
             Archive target = dependencies.backupArchive().get().open();
@@ -335,17 +336,17 @@ final class PromotionChecks {
                     source.writeProbeObject(probe);
                     source.deleteProbeObject(probe);
                 }
-                return checkTargetOwner(target, current, sameStore);
+                return checkBackupTargetOwner(target, current, sameStore);
             } finally {
                 target.deleteProbeObject(probe);
             }
         } catch (IOException e) {
-            return failed("a take-over must write to restore.from and backup.url: " + BackupReplayer.describeFailure(e)
-                    + copy);
+            return failedCheck("a take-over must write to restore.from and backup.url: "
+                    + BackupReplayer.describeFailure(e) + copy);
         }
     }
 
-    private static String sealReason(JournalHead head) {
+    private static String backupSealedReason(JournalHead head) {
         Seal seal = head.seal().orElseThrow();
         return (seal.reason() == Seal.Reason.TAKE_OVER
                         ? "another broker group (" + seal.successorGroupUuid() + ") took over this backup at "
@@ -356,15 +357,15 @@ final class PromotionChecks {
     }
 
     /** Checks that nobody else writes to {@code backup.url} once the current timeline in restore.from is sealed. */
-    private PromotionCheck.Builder checkTargetOwner(Archive target, JournalHead current, boolean sameStore)
+    private PromotionCheck.Builder checkBackupTargetOwner(Archive target, JournalHead current, boolean sameStore)
             throws IOException {
         for (var replica : replicas.entrySet()) {
             if (!replica.getValue().getStoreProblem().isEmpty()) {
-                return failed("replica " + replica.getKey() + ": "
+                return failedCheck("replica " + replica.getKey() + ": "
                         + replica.getValue().getStoreProblem());
             }
         }
-        Optional<String> uncertain = backup.orElseThrow().ambiguityReason();
+        Optional<String> uncertain = backup.orElseThrow().ambiguousTimelineReason();
         if (sameStore && uncertain.isPresent()) {
             return dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
@@ -372,12 +373,12 @@ final class PromotionChecks {
         }
         for (Timeline timeline : target.timelines()) {
             if (timeline.head().seal().isEmpty() && !(sameStore && timeline.id().equals(current.timeline()))) {
-                return failed("backup.url holds the open timeline " + timeline.id() + " of broker group "
+                return failedCheck("backup.url holds the open timeline " + timeline.id() + " of broker group "
                         + timeline.head().owner().groupUuid() + ", which this take-over would not fence. Correct"
                         + " restore.from, or give this cluster its own backup.url");
             }
         }
-        return passed((isFenced() ? "has fenced" : "fences") + " broker group "
+        return passedCheck((isFenced() ? "has fenced" : "fences") + " broker group "
                 + current.owner().groupUuid()
                 + (sameStore ? "" : "; the backup continues in another store, because backup.url differs"));
     }
@@ -386,16 +387,17 @@ final class PromotionChecks {
         String outdated = "the users, permissions and access mode of " + logEnd.time()
                 + " apply, even if they were changed later, because ";
         if (backup.isEmpty()) {
-            var check = dataLossResult(PromotionLoss.NEWER_USERS, outdated + unreadableReason());
+            var check = dataLossResult(PromotionLoss.NEWER_USERS, outdated + backupUnreadableReason());
             return isCopyWithUnreachableBackupStore() ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
         }
         try {
             newerUserSettings = backup.get()
                     .userSettingsAfter(logEnd.index(), membership.groupUuid())
-                    .filter(newest -> replayed.users()
+                    .filter(newest -> replayResult
+                            .userSettings()
                             .map(own -> newest.version().isNewerThan(own.version()))
                             .orElse(true));
-            return passed("the newest users and permissions in the backup apply");
+            return passedCheck("the newest users and permissions in the backup apply");
         } catch (IOException e) {
             return dataLossResult(
                     PromotionLoss.NEWER_USERS,
@@ -405,14 +407,14 @@ final class PromotionChecks {
 
     private PromotionCheck.Builder checkUserSecretsDecryptable(ClusterSettings settings) {
         if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
-            return passed("no user has a secret");
+            return passedCheck("no user has a secret");
         }
         String locked = replicas.entrySet().stream()
                 .filter(replica -> !replica.getValue().getUnlocksUsers())
                 .map(replica -> replica.getKey().toString())
                 .collect(Collectors.joining(", "));
         return locked.isEmpty()
-                ? passed("the cluster secret decrypts the users' secrets")
+                ? passedCheck("the cluster secret decrypts the users' secrets")
                 : dataLossResult(
                         PromotionLoss.USER_SECRETS,
                         "no user can log in, because the cluster secret of replica " + locked + " does not decrypt the"
@@ -421,28 +423,28 @@ final class PromotionChecks {
 
     /** Returns empty if the restore involves no salvage. */
     private Optional<PromotionCheck.Builder> checkSalvageLoss() {
-        SalvageLoss lost = replayed.salvageLoss();
+        SalvageLoss lost = replayResult.salvageLoss();
         int self = dependencies.raft().self().value();
-        long ownIndex = replayed.progress().position().orElseThrow().index();
+        long ownIndex = replayResult.progress().position().orElseThrow().index();
         Optional<String> conflict = memberStates.stream()
-                .flatMap(member -> lost.conflictWith(member, self, ownIndex).stream())
+                .flatMap(member -> lost.promotionConflictWith(member, self, ownIndex).stream())
                 .findFirst();
-        if (conflict.isPresent() || (!config.salvage() && lost.entries().isEmpty())) {
-            return conflict.map(PromotionChecks::failed);
+        if (conflict.isPresent() || (!config.salvage() && lost.lostEntries().isEmpty())) {
+            return conflict.map(PromotionChecks::failedCheck);
         }
-        String level = lost.entries().isEmpty()
+        String level = lost.lostEntries().isEmpty()
                 ? ""
                 : "; the salvaged log needs feature level " + Feature.SALVAGE.level()
                         + ", so a lower level is raised permanently";
         return Optional.of(
                 lost.queueLossDescriptions().isEmpty()
-                        ? passed("the replayed entries lack no retained message" + level)
+                        ? passedCheck("the replayed entries lack no retained message" + level)
                         : dataLossResult(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
     }
 
     private PromotionCheck.Builder checkSpace() {
         // The other replicas' sizes can include trimmed entries, so they count only if one of them is ahead.
-        long logBytes = logEnd.equals(replayed.progress().position().orElseThrow())
+        long logBytes = logEnd.equals(replayResult.progress().position().orElseThrow())
                 ? inspector.replayer().logSize().bytes()
                 : replicas.values().stream()
                         .mapToLong(ReplicaFacts::getLogBytes)
@@ -462,13 +464,13 @@ final class PromotionChecks {
         });
         String log = "the log of " + formatMebibytes(logBytes);
         if (remedies.isEmpty()) {
-            return passed(log + " is below the size at which retention deletes messages");
+            return passedCheck(log + " is below the size at which retention deletes messages");
         }
         var check = dataLossResult(
                 PromotionLoss.OLDEST_MESSAGES,
                 log + " is so full that retention deletes the oldest messages at once, even unread ones: "
                         + String.join("; ", remedies));
-        return isExcessAlreadyTrimmed(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
+        return isOversizedOnlyByTrimmedEntries(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
     }
 
     /**
@@ -476,7 +478,7 @@ final class PromotionChecks {
      * size stays just below the threshold, so a standby of the same size, whose segments begin elsewhere, is often just
      * above it. That must not prevent a failover.
      */
-    private boolean isExcessAlreadyTrimmed(long logBytes) {
+    private boolean isOversizedOnlyByTrimmedEntries(long logBytes) {
         long untrimmedBytes = logBytes - Math.min(dependencies.raft().storage().segmentBytes(), logBytes / 10);
         return inspector.replayer().logSize().partlyTrimmed()
                 && replicas.values().stream()
@@ -520,13 +522,13 @@ final class PromotionChecks {
                             + ", the time of the last restored entry, because the" + " clocks show " + now
                             + ". Correct the clocks, or wait");
         }
-        return passed("the agreed time is " + now);
+        return passedCheck("the agreed time is " + now);
     }
 
     private PromotionCheck.Builder checkRestoreTime(Instant time) {
         String unknown = "entries from before " + time + " may be missing, because ";
         if (backup.isEmpty()) {
-            return dataLossResult(PromotionLoss.NEWER_ENTRIES, unknown + unreadableReason());
+            return dataLossResult(PromotionLoss.NEWER_ENTRIES, unknown + backupUnreadableReason());
         }
         try {
             return ClampedPeriod.containing(
@@ -538,7 +540,7 @@ final class PromotionChecks {
                             PromotionLoss.NEWER_ENTRIES,
                             unknown + "a wrong clock has misdated the entries between " + period.startExclusive()
                                     + " and " + period.until() + ". Set restore.to to one of these two times"))
-                    .orElseGet(() -> passed("the backup shows no wrong clock at " + time));
+                    .orElseGet(() -> passedCheck("the backup shows no wrong clock at " + time));
         } catch (IOException e) {
             return dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
@@ -546,20 +548,20 @@ final class PromotionChecks {
         }
     }
 
-    private static PromotionCheck.Builder passed(String detail) {
+    private static PromotionCheck.Builder passedCheck(String detail) {
         return PromotionCheck.newBuilder()
                 .setResult(CheckResult.CHECK_RESULT_PASSED)
                 .setDetail(detail);
     }
 
-    private static PromotionCheck.Builder failed(String detail) {
+    private static PromotionCheck.Builder failedCheck(String detail) {
         return PromotionCheck.newBuilder()
                 .setResult(CheckResult.CHECK_RESULT_FAILED)
                 .setDetail(detail);
     }
 
     private PromotionCheck.Builder dataLossResult(PromotionLoss loss, String detail) {
-        var check = failed(detail).setLoss(loss.label());
+        var check = failedCheck(detail).setLoss(loss.label());
         return request.getAcceptedLossesList().contains(loss.label())
                 ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)
                 : check;

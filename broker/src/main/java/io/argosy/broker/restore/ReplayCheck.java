@@ -70,11 +70,11 @@ public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differenc
                 throw new ArchiveException(
                         "The replay has reached entry " + store.appliedIndex() + " instead of " + toIndex + ".");
             }
-            return describe(state);
+            return summarizeState(state);
         }
     }
 
-    private static SortedMap<String, String> describe(ReplicatedState state) {
+    private static SortedMap<String, String> summarizeState(ReplicatedState state) {
         SortedMap<String, String> facts = new TreeMap<>();
         facts.put("pending messages", state.pending().totals().toString());
         for (TopicView topic : state.topics().all()) {

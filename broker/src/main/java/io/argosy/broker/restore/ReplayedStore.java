@@ -40,10 +40,10 @@ final class ReplayedStore implements ReplayTarget {
     private static final String STATE_DIR = "state";
 
     /** Flushing the state after this many bytes of entries limits how much is applied again after a crash. */
-    private static final long FLUSH_BYTES = 256L << 20;
+    private static final long FLUSH_INTERVAL_BYTES = 256L << 20;
 
     private static final int APPLY_ENTRIES_MAX = 1024;
-    private static final int READ_BYTES = 4 << 20;
+    private static final int LOG_READ_BATCH_BYTES = 4 << 20;
 
     /**
      * The disk, data directory and memory limit of the replica that is being restored.
@@ -69,7 +69,7 @@ final class ReplayedStore implements ReplayTarget {
     private final RaftLog log;
     private final RocksStateStore stateStore;
     private final ReplicatedState state;
-    private final BrokerStateMachine machine;
+    private final BrokerStateMachine stateMachine;
     private boolean hasUnsyncedWrites;
 
     private ReplayedStore(DiskReplicaStore store, RocksStateStore stateStore) {
@@ -77,7 +77,7 @@ final class ReplayedStore implements ReplayTarget {
         this.log = store.log();
         this.stateStore = stateStore;
         this.state = ReplicatedState.of(stateStore);
-        this.machine = state.machine();
+        this.stateMachine = state.machine();
     }
 
     /** Opens the store that {@link #create} left, drops corrupt entries and applies the rest of the log. */
@@ -188,7 +188,7 @@ final class ReplayedStore implements ReplayTarget {
     public void applyLogUpTo(long index) throws IOException {
         log.truncateFrom(index + 1);
         while (appliedIndex() < lastIndex()) {
-            apply(log.read(appliedIndex() + 1, READ_BYTES));
+            apply(log.read(appliedIndex() + 1, LOG_READ_BATCH_BYTES));
         }
     }
 
@@ -199,7 +199,7 @@ final class ReplayedStore implements ReplayTarget {
         log.append(entries);
         hasUnsyncedWrites = true;
         apply(entries);
-        if (machine.unflushedBytes() >= FLUSH_BYTES) {
+        if (stateMachine.unflushedBytes() >= FLUSH_INTERVAL_BYTES) {
             flush();
         }
         deleteTrimmedEntries();
@@ -207,10 +207,10 @@ final class ReplayedStore implements ReplayTarget {
 
     private void deleteTrimmedEntries() throws IOException {
         // Only whole log segments are deleted, and only if the flushed state includes their entries.
-        long trimIndex = Math.min(state.queues().trimIndex(), machine.durableAppliedIndex());
+        long trimIndex = Math.min(state.queues().trimIndex(), stateMachine.durableAppliedIndex());
         if (trimIndex >= log.firstIndex()
                 && trimIndex <= lastIndex()
-                && log.segmentStart(trimIndex) > log.firstIndex()) {
+                && log.firstIndexOfSegmentContaining(trimIndex) > log.firstIndex()) {
             sync();
             log.trim(trimIndex);
         }
@@ -228,7 +228,7 @@ final class ReplayedStore implements ReplayTarget {
         int first = (int)
                 Math.min(entries.size(), appliedIndex() + 1 - entries.get(0).index());
         for (int from = first; from < entries.size(); from += APPLY_ENTRIES_MAX) {
-            machine.apply(entries.subList(from, Math.min(entries.size(), from + APPLY_ENTRIES_MAX)));
+            stateMachine.apply(entries.subList(from, Math.min(entries.size(), from + APPLY_ENTRIES_MAX)));
         }
     }
 
@@ -243,7 +243,7 @@ final class ReplayedStore implements ReplayTarget {
     @Override
     public void flush() throws IOException {
         sync();
-        machine.flush();
+        stateMachine.flush();
         deleteTrimmedEntries();
     }
 

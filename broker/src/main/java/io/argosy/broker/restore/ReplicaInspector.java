@@ -11,7 +11,7 @@ import java.util.UUID;
 /** Collects the facts about this replica that the checks of a promotion need. Thread-safe. */
 record ReplicaInspector(RestoringReplica.Dependencies dependencies, BackupReplayer replayer) {
 
-    static final String NO_BACKUP_URL =
+    static final String MISSING_BACKUP_URL_MESSAGE =
             "a take-over continues the backup, but backup.url is not set: set it to the value"
                     + " of restore.from and restart the replicas, which keep what they have replayed";
 
@@ -33,7 +33,7 @@ record ReplicaInspector(RestoringReplica.Dependencies dependencies, BackupReplay
 
     private String storeProblem(UUID probe) {
         if (dependencies.backupArchive().isEmpty()) {
-            return NO_BACKUP_URL;
+            return MISSING_BACKUP_URL_MESSAGE;
         }
         try {
             Archive archive = dependencies.backupArchive().get().open();

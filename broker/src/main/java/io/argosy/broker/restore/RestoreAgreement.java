@@ -41,7 +41,7 @@ final class RestoreAgreement {
     private final RestoreFile file;
     private final Supplier<UUID> uuids;
     private volatile String waitReason = "the other replicas have not responded yet";
-    private volatile boolean groupExists;
+    private volatile boolean brokerGroupExists;
 
     RestoreAgreement(RaftConfig config, RestoreFile file, Supplier<UUID> uuids) {
         this.config = config;
@@ -55,12 +55,12 @@ final class RestoreAgreement {
     }
 
     /** Returns whether this replica is empty and its broker group exists already, so that there is nothing to restore. */
-    boolean groupExists() {
-        return groupExists;
+    boolean brokerGroupExists() {
+        return brokerGroupExists;
     }
 
     /** Applies the responses of all other replicas. */
-    synchronized void update(List<Peer> peers) throws IOException {
+    synchronized void applyPeerResponses(List<Peer> peers) throws IOException {
         if (file.membership().isEmpty()) {
             join(peers);
         } else if (!file.record().getDecided()) {
@@ -75,7 +75,7 @@ final class RestoreAgreement {
                     "restore.from is ignored, because the broker group exists at {}. To restore the group, stop all its"
                             + " replicas first",
                     member.get().name());
-            groupExists = true;
+            brokerGroupExists = true;
             return;
         }
         String missing = peers.stream()
@@ -163,7 +163,7 @@ final class RestoreAgreement {
      *
      * @return the promotion that this replica has accepted, which may be the earlier one
      */
-    synchronized Promotion accept(Promotion promotion) throws IOException {
+    synchronized Promotion acceptPromotion(Promotion promotion) throws IOException {
         if (!file.record().hasPromotion()) {
             file.update(record -> record.setPromotion(promotion));
         }
@@ -189,9 +189,9 @@ final class RestoreAgreement {
                         .map(restore -> restore.getPromotion())
                         .findFirst());
         if (decided.isPresent()) {
-            decide(decided.get());
+            recordDecidedPromotion(decided.get());
         } else if (file.record().hasPromotion() || !promoting.isEmpty()) {
-            Promotion own = accept(
+            Promotion own = acceptPromotion(
                     promoting.isEmpty()
                             ? file.record().getPromotion()
                             : promoting.get(0).getPromotion());
@@ -199,12 +199,12 @@ final class RestoreAgreement {
                     .filter(record -> record.getPromotion().getId() == own.getId())
                     .count();
             if (others + 1 >= membership.majority()) {
-                decide(own);
+                recordDecidedPromotion(own);
             } else if (promoting.size() + 1 == membership.voters().size()) {
                 List<Promotion> all = Stream.concat(
                                 Stream.of(own), promoting.stream().map(RestoreRecord::getPromotion))
                         .toList();
-                decide(choosePromotion(all, membership.majority()));
+                recordDecidedPromotion(choosePromotion(all, membership.majority()));
             }
         }
     }
@@ -223,7 +223,7 @@ final class RestoreAgreement {
                         .thenComparingLong(Promotion::getId));
     }
 
-    private void decide(Promotion promotion) throws IOException {
+    private void recordDecidedPromotion(Promotion promotion) throws IOException {
         // If this replica has accepted the same promotion, keep its own copy. The copy that a running broker reports
         // lacks the commands that must be appended to the log.
         boolean accepted =

@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
  */
 public final class RestoreFile {
 
-    private static final String NAME = "restore";
+    private static final String FILE_NAME = "restore";
 
     private final Disk disk;
     private final Path directory;
@@ -33,7 +33,7 @@ public final class RestoreFile {
 
     /** Reads the file. A directory without one has an empty record. */
     public static RestoreFile open(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(NAME);
+        Path path = directory.resolve(FILE_NAME);
         if (!disk.exists(path)) {
             return new RestoreFile(disk, directory, RestoreRecord.getDefaultInstance());
         }
@@ -94,13 +94,13 @@ public final class RestoreFile {
                 .put(body)
                 .flip();
         disk.createDirectories(directory);
-        Path temporary = directory.resolve(NAME + ".new");
+        Path temporary = directory.resolve(FILE_NAME + ".new");
         try (Disk.DiskFile file = disk.open(temporary, true)) {
             file.truncate(0);
             file.write(new ByteBuffer[] {bytes}, 1, 0);
             file.force();
         }
-        disk.rename(temporary, directory.resolve(NAME));
+        disk.rename(temporary, directory.resolve(FILE_NAME));
         disk.syncDirectory(directory);
         record = changed;
     }

@@ -55,7 +55,7 @@ public final class RestoreListener implements AutoCloseable {
             throws IOException {
         this.replica = replica;
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, REQUEST_BYTES_MAX);
-        authenticator.secureListener(builder);
+        authenticator.enableTlsAndAuthentication(builder);
         server = builder.addService(adminService())
                 .addService(new StandbyService())
                 .build()

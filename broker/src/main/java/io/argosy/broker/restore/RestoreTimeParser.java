@@ -13,14 +13,14 @@ import java.util.regex.Pattern;
 /** Parses the time to which a broker group is restored, for {@code restore.to} and {@code argosy dev --restore-to}. */
 public final class RestoreTimeParser {
 
-    private static final Pattern TIME = Pattern.compile(
+    private static final Pattern TIME_PATTERN = Pattern.compile(
             "(\\d{4})[-/](\\d\\d)[-/](\\d\\d)(?:[Tt_]|\\s+)(\\d\\d?):(\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?)\\s*(\\S*)");
 
     private RestoreTimeParser() {}
 
     /** Returns whether the text has the form of a date with a time, even if that time is invalid. */
     public static boolean isDateWithTime(String text) {
-        return TIME.matcher(text.strip()).matches();
+        return TIME_PATTERN.matcher(text.strip()).matches();
     }
 
     /**
@@ -31,7 +31,7 @@ public final class RestoreTimeParser {
      * @throws IllegalArgumentException if the time is invalid or ambiguous
      */
     public static Instant parse(String text, ZoneId local) {
-        Matcher parts = TIME.matcher(text.strip());
+        Matcher parts = TIME_PATTERN.matcher(text.strip());
         if (!parts.matches()) {
             throw new IllegalArgumentException("'" + text + "' is not a date with a time");
         }

@@ -51,7 +51,7 @@ public final class RestoringReplica implements Closeable {
      * How long this replica pauses its replay of the backup when another replica asks it to. That replica is preparing
      * to end the restore (a promotion). The pause ends earlier if all other replicas report that they do not need it.
      */
-    private static final Duration REPLAY_PAUSE = Duration.ofSeconds(30);
+    private static final Duration REPLAY_PAUSE_FOR_PROMOTION = Duration.ofSeconds(30);
 
     /**
      * The settings and components that a restore from a backup needs.
@@ -95,7 +95,7 @@ public final class RestoringReplica implements Closeable {
     private final long startedMillis;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> done = new CompletableFuture<>();
-    private final AtomicLong pausedUntilNanos;
+    private final AtomicLong replayPausedUntilNanos;
 
     /** Reads the restore's state from the data directory. {@link #start} begins the work. */
     public RestoringReplica(Dependencies dependencies) throws IOException {
@@ -107,12 +107,12 @@ public final class RestoringReplica implements Closeable {
         inspector = new ReplicaInspector(dependencies, replayer);
         promoter = new Promoter(dependencies, file, agreement, replayer, inspector);
         startedMillis = dependencies.clock.millis();
-        pausedUntilNanos = new AtomicLong(dependencies.nanoClock.getAsLong());
+        replayPausedUntilNanos = new AtomicLong(dependencies.nanoClock.getAsLong());
     }
 
-    /** Starts the threads that repeat {@link #poll} and {@link #replay}. */
+    /** Starts the threads that repeat {@link #pollPeers} and {@link #replay}. */
     public void start() {
-        startLoop("restore-peers", this::poll);
+        startLoop("restore-peers", this::pollPeers);
         startLoop("restore-replay", this::replay);
     }
 
@@ -157,16 +157,16 @@ public final class RestoringReplica implements Closeable {
     }
 
     /** Polls the other replicas once, and returns the time until the next poll is due. */
-    public Duration poll() throws IOException {
+    public Duration pollPeers() throws IOException {
         dependencies.reloadCredentials.run();
-        long pauseBeforePoll = pausedUntilNanos.get();
+        long pauseBeforePoll = replayPausedUntilNanos.get();
         // While this replica is preparing to end the restore, each poll asks the other replicas to keep their replay
         // paused.
         var responses = dependencies.peers.queryState(replayer.isPausedForPromotion());
         synchronized (agreement) {
             // Do not write to the data directory after close(), because the broker may be using it by then.
             if (closed.getCount() > 0) {
-                agreement.update(responses);
+                agreement.applyPeerResponses(responses);
             }
         }
         if (responses.stream()
@@ -174,9 +174,9 @@ public final class RestoringReplica implements Closeable {
                         .map(SyncStandbyResponse::getAllowsReplay)
                         .orElse(false))) {
             // Keep a pause that was requested during the poll, because the responses may be older than the request.
-            pausedUntilNanos.compareAndSet(pauseBeforePoll, dependencies.nanoClock.getAsLong());
+            replayPausedUntilNanos.compareAndSet(pauseBeforePoll, dependencies.nanoClock.getAsLong());
         }
-        if (agreement.groupExists()) {
+        if (agreement.brokerGroupExists()) {
             done.complete(null);
         }
         return POLL_INTERVAL;
@@ -191,7 +191,7 @@ public final class RestoringReplica implements Closeable {
             }
             return Duration.ZERO;
         }
-        boolean paused = dependencies.nanoClock.getAsLong() - pausedUntilNanos.get() < 0;
+        boolean paused = dependencies.nanoClock.getAsLong() - replayPausedUntilNanos.get() < 0;
         return record.getMembership().isEmpty() || record.hasPromotion() || paused
                 ? POLL_INTERVAL
                 : replayer.replayStep();
@@ -215,7 +215,7 @@ public final class RestoringReplica implements Closeable {
     public PromotionReport checkPromotion(PromoteStandbyRequest request)
             throws PromotionRejectedException, IOException {
         synchronized (promoter) {
-            return promoter.check(request);
+            return promoter.dryRunPromotion(request);
         }
     }
 
@@ -295,7 +295,7 @@ public final class RestoringReplica implements Closeable {
     /** Responds to {@link RestorePeers#queryState}. Does not block. */
     public SyncStandbyResponse handlePeerStateQuery(boolean pause) {
         if (pause) {
-            pausedUntilNanos.set(dependencies.nanoClock.getAsLong() + REPLAY_PAUSE.toNanos());
+            replayPausedUntilNanos.set(dependencies.nanoClock.getAsLong() + REPLAY_PAUSE_FOR_PROMOTION.toNanos());
         }
         // Read this before the record, so that a response that ends the pause includes a successful promotion.
         boolean allowsReplay = !replayer.isPausedForPromotion();

@@ -37,7 +37,8 @@ final class Salvage {
      * Appends the entries, with placeholders for the lost ones, which are first recorded in the restore file. Stops
      * before a placeholder that the store must not hold.
      */
-    static void append(List<ArchivedEntry> entries, ReplayTarget store, RestoreFile file) throws IOException {
+    static void appendWithPlaceholders(List<ArchivedEntry> entries, ReplayTarget store, RestoreFile file)
+            throws IOException {
         long placeholderIndexMax = store.firstIndex() <= BASE_INDEX ? 0 : store.appliedIndex();
         // After a crash, the file can list entries that the log lacks, and these may be readable by now.
         List<LostEntries> lost = lostRangesUpTo(file.record().getLostList(), store.lastIndex());

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param queueLossDescriptions a description of the lost messages of each affected queue
  */
-record SalvageLoss(List<LostEntries> entries, List<String> queueLossDescriptions) {
+record SalvageLoss(List<LostEntries> lostEntries, List<String> queueLossDescriptions) {
 
     static final SalvageLoss NONE = new SalvageLoss(List.of(), List.of());
 
@@ -65,20 +65,20 @@ record SalvageLoss(List<LostEntries> entries, List<String> queueLossDescriptions
     private static List<String> describeLostOffsets(
             List<LostEntries> entries, QueueIndex index, int topicId, int queueId) {
         // Saved messages have a copy in the state.
-        Optional<SavedQueue> saved = index.saved().find(topicId, queueId);
+        Optional<SavedQueue> saved = index.savedMessages().find(topicId, queueId);
         long savedFrom = saved.map(SavedQueue::firstOffset).orElse(0L);
         long savedEnd = saved.map(SavedQueue::endOffset).orElse(0L);
         List<String> parts = new ArrayList<>();
         for (LostEntries range : entries) {
             long from = index.firstOffsetFromLogIndex(topicId, queueId, range.getFirstIndex());
             long end = index.firstOffsetFromLogIndex(topicId, queueId, range.getLastIndex() + 1);
-            addOffsets(parts, from, Math.min(end, savedFrom));
-            addOffsets(parts, Math.max(from, savedEnd), end);
+            appendOffsetRangeText(parts, from, Math.min(end, savedFrom));
+            appendOffsetRangeText(parts, Math.max(from, savedEnd), end);
         }
         return parts;
     }
 
-    private static void addOffsets(List<String> parts, long from, long end) {
+    private static void appendOffsetRangeText(List<String> parts, long from, long end) {
         if (from < end) {
             parts.add(end - from == 1 ? "offset " + from : "offsets " + from + " to " + (end - 1));
         }
@@ -95,23 +95,23 @@ record SalvageLoss(List<LostEntries> entries, List<String> queueLossDescriptions
     }
 
     /** Returns why another replica prevents the promotion of this one, whose last entry is {@code endIndex}. */
-    Optional<String> conflictWith(SyncStandbyResponse other, int self, long endIndex) {
+    Optional<String> promotionConflictWith(SyncStandbyResponse other, int self, long endIndex) {
         String replica = "replica " + other.getReplicaId();
-        if (!entries.isEmpty() && !other.getInfo().getChecksPromotion()) {
+        if (!lostEntries.isEmpty() && !other.getInfo().getChecksPromotion()) {
             return Optional.of(replica + " runs an older version, which cannot read a salvaged log: upgrade it");
         }
         // The promotion discards the data of a replica with other losses, so that data must hold nothing that this
         // replica lacks.
         List<LostEntries> others = other.getRecord().getLostList();
-        long lacksFrom = entries.stream()
+        long lacksFrom = lostEntries.stream()
                 .filter(range -> !others.contains(range))
                 .mapToLong(LostEntries::getFirstIndex)
                 .findFirst()
                 .orElse(endIndex + 1);
-        return others.equals(entries) || other.getInfo().getReplayedIndex() < lacksFrom
+        return others.equals(lostEntries) || other.getInfo().getReplayedIndex() < lacksFrom
                 ? Optional.empty()
                 : Optional.of(
-                        "the replicas have lost different entries: " + countEntries(entries) + " at replica " + self
+                        "the replicas have lost different entries: " + countEntries(lostEntries) + " at replica " + self
                                 + ", and "
                                 + countEntries(others) + " at " + replica
                                 + ". Stop the replica that has lost more until the promotion is done, or empty its data directory");

@@ -30,7 +30,7 @@ public record ReplicatedState(
         TopicTable topics,
         QueueIndex queues,
         PublishApplier publishApplier,
-        CompactBatchApplier compact,
+        CompactBatchApplier compactBatchApplier,
         ConsumerGroupTable consumerGroups,
         ConditionalEnqueueApplier enqueueApplier,
         PendingMessageTable pending,
@@ -41,7 +41,7 @@ public record ReplicatedState(
         RestoreApplier restores) {
 
     public SavedMessageTable savedMessages() {
-        return queues.saved();
+        return queues.savedMessages();
     }
 
     /** Creates all appliers and loads their persisted state from the store. */
@@ -61,7 +61,7 @@ public record ReplicatedState(
                 new DeletionCounts(topics, queues, () -> features.isOn(Feature.DELETION_COUNTS)),
                 () -> features.isOn(Feature.ACK_TIMEOUT));
         features.onEnable(Feature.DELETION_COUNTS, progress::restartDeletionCounts);
-        queues.expireExactlyWhen(() -> features.isOn(Feature.DELETION_COUNTS));
+        queues.setExactExpiryCondition(() -> features.isOn(Feature.DELETION_COUNTS));
         topics.onDelete(progress::onTopicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
         topics.onTopicExtended(progress::onTopicExtendedToBrokerGroup);

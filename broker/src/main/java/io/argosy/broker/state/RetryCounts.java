@@ -13,10 +13,10 @@ import java.util.Optional;
  * and the broker stores a delayed copy in that topic. The lag in the original topic therefore omits the message.
  *
  * @param notYetDue the retries that are not due yet
- * @param due the retries that are due, and that the consumer group has not acknowledged
- * @param enqueued all retries that have ever become due
+ * @param dueUnacked the retries that are due, and that the consumer group has not acknowledged
+ * @param totalEnqueued all retries that have ever become due
  */
-public record RetryCounts(long notYetDue, long due, long enqueued) {
+public record RetryCounts(long notYetDue, long dueUnacked, long totalEnqueued) {
 
     /**
      * Looks up the counts without reading any message. Returns empty while the feature level is too low to count delayed
@@ -62,6 +62,6 @@ public record RetryCounts(long notYetDue, long due, long enqueued) {
     }
 
     public long pending() {
-        return notYetDue + due;
+        return notYetDue + dueUnacked;
     }
 }

@@ -19,7 +19,7 @@ final class ReferencePagesTest {
 
     @Test
     void limitsAreCurrent() throws Exception {
-        assertCurrent("limits", LimitsTable.markdown());
+        assertPageIsUpToDate("limits", LimitsTable.markdown());
     }
 
     @Test
@@ -30,26 +30,26 @@ final class ReferencePagesTest {
                         metric.kind().name().toLowerCase(Locale.ROOT),
                         String.join(", ", metric.labels()),
                         metric.description()));
-        assertCurrent("metrics", table(rows, "Metric", "Type", "Labels", "Description"));
+        assertPageIsUpToDate("metrics", table(rows, "Metric", "Type", "Labels", "Description"));
     }
 
     @Test
     void alertsAreCurrent() throws IOException {
         var rows = AlertRules.all().stream()
                 .map(rule -> row(rule.alert(), rule.severity(), rule.duration(), "`" + rule.expression() + "`"));
-        assertCurrent("alerts", table(rows, "Alert", "Severity", "Fires after", "Expression"));
+        assertPageIsUpToDate("alerts", table(rows, "Alert", "Severity", "Fires after", "Expression"));
     }
 
     @Test
     void featureLevelsAreCurrent() throws IOException {
         var rows = Stream.of(Feature.values())
                 .map(feature -> row(String.valueOf(feature.level()), capitalized(feature.label())));
-        assertCurrent("feature-levels", table(rows, "Level", "Feature"));
+        assertPageIsUpToDate("feature-levels", table(rows, "Level", "Feature"));
     }
 
-    private static void assertCurrent(String name, String table) throws IOException {
+    private static void assertPageIsUpToDate(String name, String table) throws IOException {
         Path page = Path.of("../docs/reference", name + ".md");
-        String expected = ConfigDocsGenerator.withSection(Files.readString(page), name, table);
+        String expected = ConfigDocsGenerator.replaceMarkedSection(Files.readString(page), name, table);
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(page, expected);
         }

@@ -87,13 +87,13 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void lostDiskIsReplacedInFourStepsAndTheOldVoterLeavesBeforeTheNewOneVotes() {
+    void diskReplacementRemovesTheOldVoterBeforePromotingTheNewReplica() {
         Member lagging = new Member(12, NEW_STORE_ID, false, false);
         Member caughtUp = new Member(12, NEW_STORE_ID, false, true);
         Optional<ReplicaReport> joiner = report(12, NEW_STORE_ID, view(false, 50, INITIAL_VOTERS));
 
-        assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS)).isEqualTo(new ChangeId(12));
-        assertThat(planForSecondHost(wipedHost(12), INITIAL_VOTERS)).isEqualTo(new Join(1));
+        assertThat(planForSecondHost(wipedHostReport(2), INITIAL_VOTERS)).isEqualTo(new ChangeId(12));
+        assertThat(planForSecondHost(wipedHostReport(12), INITIAL_VOTERS)).isEqualTo(new Join(1));
         assertThat(planForSecondHost(joiner, withMember(INITIAL_VOTERS, lagging)))
                 .isInstanceOf(Wait.class);
         assertThat(planForSecondHost(joiner, withMember(INITIAL_VOTERS, caughtUp)))
@@ -105,7 +105,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void storeThatWasAssignedToTheGroupButNeverAddedMayStillChangeItsId() {
+    void replicaThatNeverFinishedJoiningCanStillChangeItsReplicaId() {
         Optional<ReplicaReport> assigned = report(12, NEW_STORE_ID, view(false, 1, INITIAL_VOTERS));
 
         assertThat(planForSecondHost(assigned, INITIAL_VOTERS)).isEqualTo(new Join(1));
@@ -122,7 +122,8 @@ final class MembershipPlannerTest {
     void lossOfTwoDisksRequiresManualRecovery() {
         Optional<ReplicaReport> survivor = report(1, storeIdOf(1), view(false, 50, INITIAL_VOTERS));
 
-        assertThat(plan(2, List.of(survivor, wipedHost(2), emptyHostReport(3))).toString())
+        assertThat(plan(2, List.of(survivor, wipedHostReport(2), emptyHostReport(3)))
+                        .toString())
                 .contains("Wait", "To restore a backup", "argosy raft recover");
     }
 
@@ -145,7 +146,7 @@ final class MembershipPlannerTest {
         var afterStop = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(3, 12));
         Optional<ReplicaReport> learner = report(12, NEW_STORE_ID, view(false, 50, members));
 
-        assertThat(plan(2, List.of(report(1, storeIdOf(1), beforeJoin), wipedHost(12), HOST_DOWN))
+        assertThat(plan(2, List.of(report(1, storeIdOf(1), beforeJoin), wipedHostReport(12), HOST_DOWN))
                         .toString())
                 .contains("Blocked", "replica 2 is still running");
         assertThat(plan(2, List.of(report(1, storeIdOf(1), beforeRemoval), learner, HOST_DOWN))
@@ -156,7 +157,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void leaderOutsideTheHostListIsNoReasonToForceARecovery() {
+    void unreachableLeaderOutsideTheHostListCausesAWaitInsteadOfRecovery() {
         List<Member> members =
                 withMember(withMember(INITIAL_VOTERS, voter(4)), new Member(12, NEW_STORE_ID, false, false));
         var follower = new GroupView(GROUP, false, 4, 5, 50, members, List.of(), List.of());
@@ -175,14 +176,16 @@ final class MembershipPlannerTest {
         var current =
                 new GroupView(GROUP, true, 3, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2), List.of());
 
-        assertThat(plan(2, List.of(leaderReport(1, INITIAL_VOTERS), wipedHost(2), report(3, storeIdOf(3), current))))
+        assertThat(plan(
+                        2,
+                        List.of(leaderReport(1, INITIAL_VOTERS), wipedHostReport(2), report(3, storeIdOf(3), current))))
                 .isEqualTo(new ChangeId(22));
     }
 
     @Test
     void hostWithExhaustedReplicaIdsRequiresManualAction() {
-        assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS, 1012)).isEqualTo(new ChangeId(1022));
-        assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS, 1022).toString())
+        assertThat(planForSecondHost(wipedHostReport(2), INITIAL_VOTERS, 1012)).isEqualTo(new ChangeId(1022));
+        assertThat(planForSecondHost(wipedHostReport(2), INITIAL_VOTERS, 1022).toString())
                 .contains("Blocked", "has used all its replica IDs");
     }
 
@@ -202,13 +205,13 @@ final class MembershipPlannerTest {
         var otherGroup = report(
                 3, storeIdOf(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, INITIAL_VOTERS, List.of(), List.of()));
 
-        assertThat(plan(1, List.of(wipedHost(1), leaderReport(1, INITIAL_VOTERS), HOST_DOWN))
+        assertThat(plan(1, List.of(wipedHostReport(1), leaderReport(1, INITIAL_VOTERS), HOST_DOWN))
                         .toString())
                 .contains("Blocked", "the broker at mq2:3 is replica 1, but is at position 2");
         assertThat(plan(1, List.of(emptyHostReport(1), emptyHostReport(2), otherName))
                         .toString())
                 .contains("Blocked", "broker group g2");
-        assertThat(plan(2, List.of(leaderReport(1, INITIAL_VOTERS), wipedHost(2), otherGroup))
+        assertThat(plan(2, List.of(leaderReport(1, INITIAL_VOTERS), wipedHostReport(2), otherGroup))
                         .toString())
                 .contains("Blocked", "different broker groups");
     }
@@ -223,14 +226,14 @@ final class MembershipPlannerTest {
                     List<Optional<ReplicaReport>> hosts = List.of(first, second, third);
                     IntStream.rangeClosed(1, 3)
                             .filter(slot -> hosts.get(slot - 1).isPresent())
-                            .forEach(slot -> checkSafety(slot, hosts, seen));
+                            .forEach(slot -> assertPlannedStepsAreSafe(slot, hosts, seen));
                 }
             }
         }
         assertThat(seen).containsExactlyInAnyOrder(MembershipStep.class.getPermittedSubclasses());
     }
 
-    private static void checkSafety(int slot, List<Optional<ReplicaReport>> hosts, Set<Class<?>> seen) {
+    private static void assertPlannedStepsAreSafe(int slot, List<Optional<ReplicaReport>> hosts, Set<Class<?>> seen) {
         for (History history : History.values()) {
             for (Instant now : List.of(BOOTSTRAP_TIME, BOOTSTRAP_TIME.plus(Duration.ofHours(2)))) {
                 MembershipStep step = plan(slot, hosts, Optional.of(BOOTSTRAP_TIME), history, now);
@@ -280,41 +283,41 @@ final class MembershipPlannerTest {
             return allEmpty && bootstrapPermitted && own.id() == 1;
         } else if (step instanceof FinishBootstrap finish) {
             return own.group().isEmpty()
-                    && viewAt(hosts, finish.sourceSlot())
-                            .memberByStore(own.storeId())
+                    && groupViewAtHost(hosts, finish.sourceHostSlot())
+                            .memberByStoreUuid(own.storeId())
                             .isPresent();
         } else if (step instanceof ChangeId change) {
             return own.wasNeverMember()
                     && change.id() != own.id()
-                    && HostList.slotOf(change.id()) == slot
+                    && HostList.hostSlotOf(change.id()) == slot
                     && (change.id() != slot || allEmpty);
         } else if (step instanceof Join join) {
-            GroupView leader = viewAt(hosts, join.leaderSlot());
+            GroupView leader = groupViewAtHost(hosts, join.leaderHostSlot());
             return leader.leading()
                     && !leader.retiredIds().contains(own.id())
                     && leader.members().stream()
                             .noneMatch(m -> m.storeId().equals(own.storeId())
-                                    || (HostList.slotOf(m.id()) == slot && m.id() >= own.id()));
+                                    || (HostList.hostSlotOf(m.id()) == slot && m.id() >= own.id()));
         } else if (step instanceof Remove remove) {
-            GroupView leader = viewAt(hosts, remove.leaderSlot());
+            GroupView leader = groupViewAtHost(hosts, remove.leaderHostSlot());
             return leader.leading()
-                    && HostList.slotOf(remove.id()) == slot
+                    && HostList.hostSlotOf(remove.id()) == slot
                     && remove.id() < own.id()
-                    && leader.memberByStore(own.storeId())
+                    && leader.memberByStoreUuid(own.storeId())
                             .filter(self -> self.voter() || self.caughtUp())
                             .isPresent();
         } else if (step instanceof Promote promote) {
-            GroupView leader = viewAt(hosts, promote.leaderSlot());
+            GroupView leader = groupViewAtHost(hosts, promote.leaderHostSlot());
             return leader.leading()
                     && leader.members().stream()
-                            .filter(m -> HostList.slotOf(m.id()) == slot)
+                            .filter(m -> HostList.hostSlotOf(m.id()) == slot)
                             .toList()
                             .equals(List.of(new Member(own.id(), own.storeId(), false, true)));
         }
         return true;
     }
 
-    private static GroupView viewAt(List<Optional<ReplicaReport>> hosts, int slot) {
+    private static GroupView groupViewAtHost(List<Optional<ReplicaReport>> hosts, int slot) {
         return hosts.get(slot - 1).flatMap(ReplicaReport::group).orElseThrow();
     }
 
@@ -348,7 +351,7 @@ final class MembershipPlannerTest {
         return Optional.of(new ReplicaReport("g1", id, storeIdOf(id), Optional.empty()));
     }
 
-    private static Optional<ReplicaReport> wipedHost(int id) {
+    private static Optional<ReplicaReport> wipedHostReport(int id) {
         return Optional.of(new ReplicaReport("g1", id, NEW_STORE_ID, Optional.empty()));
     }
 

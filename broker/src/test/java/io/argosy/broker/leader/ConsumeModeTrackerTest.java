@@ -49,9 +49,9 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void userWithManyUnreplicatedRecordsDoesNotDisplaceThoseOfOthers() {
+    void oneUserCannotEvictTheConsumerMetadataOfOtherUsers() {
         featureEnabled = false;
-        tracker.setBroadcasts("quiet", "g", true);
+        tracker.setBroadcastMode("quiet", "g", true);
 
         for (int i = 0; i < 11_000; i++) {
             replicator.put("busy", new UUID(1, i), 1);
@@ -63,19 +63,19 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void onlyANewLeaderWaitsForConnectedConsumersAndOnlyOnce() {
-        tracker.retainConnected(Map.of("g", "user"));
+    void consumerReconnectGracePeriodAppliesOnceAfterALeaderChange() {
+        tracker.replaceConnectedGroups(Map.of("g", "user"));
         assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
 
         term++;
-        tracker.retainConnected(Map.of());
+        tracker.replaceConnectedGroups(Map.of());
         advanceTime(Duration.ofSeconds(5));
-        tracker.retainConnected(Map.of());
+        tracker.replaceConnectedGroups(Map.of());
         assertThat(tracker.reconnectTimeLeft("g")).contains(ClientRegistry.NEW_LEADER_GRACE.minusSeconds(5));
         advanceTime(ClientRegistry.NEW_LEADER_GRACE);
         assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
 
-        tracker.retainConnected(Map.of());
+        tracker.replaceConnectedGroups(Map.of());
         term++;
         assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
     }
@@ -93,7 +93,7 @@ class ConsumeModeTrackerTest implements LeadershipView {
     @Test
     void newLeaderDoesNotWaitForConsumersThatHadStopped() {
         tracker.onConnected("user", "g");
-        tracker.retainConnected(Map.of());
+        tracker.replaceConnectedGroups(Map.of());
 
         term++;
 
@@ -102,10 +102,10 @@ class ConsumeModeTrackerTest implements LeadershipView {
 
     @Test
     void unchangedConsumerRecordWritesNoLogEntry() {
-        tracker.setBroadcasts("user", "g", true);
+        tracker.setBroadcastMode("user", "g", true);
 
-        tracker.setBroadcasts("user", "g", true);
-        tracker.setBroadcasts("user", "other", false);
+        tracker.setBroadcastMode("user", "g", true);
+        tracker.setBroadcastMode("user", "other", false);
 
         assertThat(raft.entries()).hasSize(1);
     }
@@ -113,7 +113,7 @@ class ConsumeModeTrackerTest implements LeadershipView {
     @Test
     void changeThatTheLogRejectedIsProposedAgain() {
         raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
-        tracker.setBroadcasts("user", "g", true);
+        tracker.setBroadcastMode("user", "g", true);
         raft.acceptAllProposals();
 
         replicator.flush();
@@ -123,10 +123,10 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void belowTheFeatureLevelARecordLastsForTheTermAndWritesNoEntry() {
+    void belowTheFeatureLevelConsumeModeIsKeptInMemoryUntilTheTermEnds() {
         featureEnabled = false;
 
-        tracker.setBroadcasts("user", "g", true);
+        tracker.setBroadcastMode("user", "g", true);
 
         assertThat(tracker.isBroadcast("g")).isTrue();
         assertThat(raft.entries()).isEmpty();

@@ -22,8 +22,8 @@ public final class AlertRules {
 
     public static final Path DIRECTORY = Path.of("../packaging/monitoring");
 
-    private static final Pattern METRIC = Pattern.compile("\\bargosy_[a-z_]+");
-    private static final Pattern LABEL = Pattern.compile("\\$labels\\.([a-z_]+)");
+    private static final Pattern METRIC_PATTERN = Pattern.compile("\\bargosy_[a-z_]+");
+    private static final Pattern LABEL_PATTERN = Pattern.compile("\\$labels\\.([a-z_]+)");
     private static final Pattern LABEL_MATCHER = Pattern.compile("([a-z_]+)(?:=~|!~|!=|=)\"");
 
     /** Prometheus adds them itself. */
@@ -49,7 +49,7 @@ public final class AlertRules {
         for (Map<?, ?> group : childMaps(load("alerts.yaml"), "groups")) {
             for (Map<?, ?> rule : childMaps(group, "rules")) {
                 String expression = String.valueOf(rule.get("expr"));
-                Set<String> labels = findMatches(LABEL, String.valueOf(rule.get("annotations")), 1);
+                Set<String> labels = findMatches(LABEL_PATTERN, String.valueOf(rule.get("annotations")), 1);
                 labels.addAll(findMatches(LABEL_MATCHER, expression, 1));
                 labels.removeAll(BUILT_IN_LABELS);
                 Map<?, ?> ownLabels = (Map<?, ?>) Objects.requireNonNull(rule.get("labels"));
@@ -58,7 +58,7 @@ public final class AlertRules {
                         String.valueOf(ownLabels.get("severity")),
                         Objects.toString(rule.get("for"), "0s"),
                         expression,
-                        findMatches(METRIC, expression, 0),
+                        findMatches(METRIC_PATTERN, expression, 0),
                         labels));
             }
         }

@@ -17,52 +17,54 @@ final class FollowerLagEstimatorTest {
     private static final ReplicaId SELF = new ReplicaId(1);
     private static final ReplicaId PEER = new ReplicaId(2);
 
-    private final FollowerLagEstimator lag = new FollowerLagEstimator();
+    private final FollowerLagEstimator estimator = new FollowerLagEstimator();
 
     @Test
     void caughtUpFollowerHasZeroLag() {
-        lag.sample(leaderStatus(1, 100, 100), seconds(0));
+        estimator.sample(leaderStatus(1, 100, 100), seconds(0));
 
-        assertThat(lag.lagSeconds(leaderStatus(1, 100, 100), PEER, seconds(50))).isZero();
+        assertThat(estimator.lagSeconds(leaderStatus(1, 100, 100), PEER, seconds(50)))
+                .isZero();
     }
 
     @Test
     void lagIsTheTimeSinceTheLeaderWasAtTheFollowersIndex() {
         for (int second = 0; second <= 10; second++) {
-            lag.sample(leaderStatus(1, 100L * second, 0), seconds(second));
+            estimator.sample(leaderStatus(1, 100L * second, 0), seconds(second));
         }
 
-        assertThat(lag.lagSeconds(leaderStatus(1, 1000, 450), PEER, seconds(10)))
+        assertThat(estimator.lagSeconds(leaderStatus(1, 1000, 450), PEER, seconds(10)))
                 .isEqualTo(6);
-        assertThat(lag.lagSeconds(leaderStatus(1, 1000, 999), PEER, seconds(10)))
+        assertThat(estimator.lagSeconds(leaderStatus(1, 1000, 999), PEER, seconds(10)))
                 .isEqualTo(1);
     }
 
     @Test
-    void followerBehindTheOldestSampleIsAtLeastThatFarBehind() {
+    void lagBeyondTheSampleHistoryIsTheAgeOfTheOldestSample() {
         for (int second = 0; second < 2000; second++) {
-            lag.sample(leaderStatus(1, 100L * second, 0), seconds(second));
+            estimator.sample(leaderStatus(1, 100L * second, 0), seconds(second));
         }
 
-        assertThat(lag.lagSeconds(leaderStatus(1, 199_900, 0), PEER, seconds(1999)))
+        assertThat(estimator.lagSeconds(leaderStatus(1, 199_900, 0), PEER, seconds(1999)))
                 .isEqualTo(599);
     }
 
     @Test
     void newTermResetsTheEstimate() {
-        lag.sample(leaderStatus(1, 100, 0), seconds(0));
-        lag.sample(leaderStatus(3, 200, 0), seconds(60));
+        estimator.sample(leaderStatus(1, 100, 0), seconds(0));
+        estimator.sample(leaderStatus(3, 200, 0), seconds(60));
 
-        assertThat(lag.lagSeconds(leaderStatus(3, 200, 0), PEER, seconds(61))).isEqualTo(1);
+        assertThat(estimator.lagSeconds(leaderStatus(3, 200, 0), PEER, seconds(61)))
+                .isEqualTo(1);
     }
 
     @Test
     void nonLeaderHasNoEstimate() {
-        lag.sample(leaderStatus(1, 100, 0), seconds(0));
+        estimator.sample(leaderStatus(1, 100, 0), seconds(0));
         RaftStatus follower = status(RaftRole.FOLLOWER, 2, 100, 0);
-        lag.sample(follower, seconds(1));
+        estimator.sample(follower, seconds(1));
 
-        assertThat(lag.lagSeconds(follower, PEER, seconds(2))).isZero();
+        assertThat(estimator.lagSeconds(follower, PEER, seconds(2))).isZero();
     }
 
     private static long seconds(long seconds) {

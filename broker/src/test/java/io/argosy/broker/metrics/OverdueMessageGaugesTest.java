@@ -29,7 +29,7 @@ final class OverdueMessageGaugesTest {
     @Test
     void nothingIsOverdueWithoutPendingMessages() {
         assertThat(gauges.overdueSeconds()).isZero();
-        assertThat(gauges.countParkedTransactions()).isZero();
+        assertThat(gauges.countTransactionsNoLongerChecked()).isZero();
     }
 
     @Test
@@ -42,7 +42,7 @@ final class OverdueMessageGaugesTest {
         assertThat(gauges.overdueSeconds()).isZero();
         leader.nowMillis.set(dueSeconds * 1000 + 90_000);
         assertThat(gauges.overdueSeconds()).isEqualTo(90);
-        assertThat(gauges.countParkedTransactions()).isZero();
+        assertThat(gauges.countTransactionsNoLongerChecked()).isZero();
     }
 
     @Test
@@ -50,9 +50,9 @@ final class OverdueMessageGaugesTest {
         send(propertiesWithId("half").setMessageType(MessageType.TRANSACTION));
 
         leader.nowMillis.addAndGet(Duration.ofMinutes(7).toMillis());
-        assertThat(gauges.countParkedTransactions()).isZero();
+        assertThat(gauges.countTransactionsNoLongerChecked()).isZero();
         leader.nowMillis.addAndGet(Duration.ofMinutes(1).toMillis());
-        assertThat(gauges.countParkedTransactions()).isEqualTo(1);
+        assertThat(gauges.countTransactionsNoLongerChecked()).isEqualTo(1);
         assertThat(gauges.overdueSeconds()).isZero();
     }
 

@@ -84,7 +84,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class PromoterTest {
 
     private static final long START_MILLIS = 1_700_000_000_000L;
-    private static final long STATE_BYTES = 32 << 20;
+    private static final long STATE_STORE_MEMORY_BYTES = 32 << 20;
     private static final UUID TIMELINE_1 = new UUID(1, 1);
     private static final UUID TIMELINE_2 = new UUID(1, 2);
     private static final TimelineOwner PRIMARY = new TimelineOwner(new UUID(2, 1), 0);
@@ -122,7 +122,8 @@ final class PromoterTest {
 
     private void commitCheckpoint(LogEntry... entries) throws IOException {
         UUID timeline = primaryJournal.head().timeline();
-        try (RocksStateStore state = RocksStateStore.open(directory.resolve("primary-" + timeline), STATE_BYTES)) {
+        try (RocksStateStore state =
+                RocksStateStore.open(directory.resolve("primary-" + timeline), STATE_STORE_MEMORY_BYTES)) {
             ReplicatedState.of(state).machine().apply(List.of(entries));
             Path snapshot = directory.resolve("snapshot-" + timeline);
             CheckpointUpload upload = primaryJournal.beginCheckpoint(state.snapshot(snapshot), 1, snapshot, 1, false);
@@ -150,7 +151,8 @@ final class PromoterTest {
     }
 
     private LogEntry appendAt(long timeMillis) {
-        return appendCommand(new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0)));
+        return appendCommand(
+                new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW_EVENT_NUMBER, ByteBuffer.allocate(0)));
     }
 
     private LogEntry appendCommand(Command command) {
@@ -168,13 +170,13 @@ final class PromoterTest {
     }
 
     /** Starts the standby, and replays until it has to wait. */
-    private Promoter standby(Optional<UUID> timeline) throws IOException {
-        return standby(timeline, 1, new FakePeers(List.of()));
+    private Promoter startStandby(Optional<UUID> timeline) throws IOException {
+        return startStandby(timeline, 1, new FakePeers(List.of()));
     }
 
     /** Starts a standby whose other replicas report the given facts. */
     private Promoter standbyWithPeers(ReplicaFacts.Builder... others) throws IOException {
-        return standby(Optional.empty(), 1 + others.length, new FakePeers(List.of(others)));
+        return startStandby(Optional.empty(), 1 + others.length, new FakePeers(List.of(others)));
     }
 
     private static ReplicaFacts.Builder healthyReplica() {
@@ -186,19 +188,19 @@ final class PromoterTest {
 
     /** The replicas from ID 2 on, which have agreed on the membership. */
     private final class FakePeers implements RestorePeers {
-        private final List<ReplicaFacts.Builder> facts;
+        private final List<ReplicaFacts.Builder> peerReports;
         private Set<Integer> replicasAllowingReplay = Set.of();
         private Consumer<Boolean> onQuery = pause -> {};
 
-        FakePeers(List<ReplicaFacts.Builder> facts) {
-            this.facts = facts;
+        FakePeers(List<ReplicaFacts.Builder> peerReports) {
+            this.peerReports = peerReports;
         }
 
         @Override
         public List<Peer> queryState(boolean pause) {
             onQuery.accept(pause);
             List<Peer> peers = new ArrayList<>();
-            for (int id = 2; id < 2 + facts.size(); id++) {
+            for (int id = 2; id < 2 + peerReports.size(); id++) {
                 var response = SyncStandbyResponse.newBuilder()
                         .setGroupName("g1")
                         .setReplicaId(id)
@@ -214,16 +216,17 @@ final class PromoterTest {
         @Override
         public List<Inspection> inspect(List<Integer> ids, InspectStandbyRequest request) {
             return ids.stream()
-                    .map(id -> new Inspection(id, Optional.of(facts.get(id - 2).build()), nanos(), ""))
+                    .map(id -> new Inspection(
+                            id, Optional.of(peerReports.get(id - 2).build()), elapsedNanos(), ""))
                     .toList();
         }
     }
 
-    private long nanos() {
+    private long elapsedNanos() {
         return TimeUnit.MILLISECONDS.toNanos(nowMillis - START_MILLIS);
     }
 
-    private Promoter standby(Optional<UUID> timeline, int replicaCount, RestorePeers peers) throws IOException {
+    private Promoter startStandby(Optional<UUID> timeline, int replicaCount, RestorePeers peers) throws IOException {
         InetSocketAddress unusedAddress = InetSocketAddress.createUnresolved("localhost", 1);
         Map<ReplicaId, InetSocketAddress> replicas = new HashMap<>(Map.of(new ReplicaId(1), unusedAddress));
         IntStream.rangeClosed(2, replicaCount).forEach(id -> replicas.put(new ReplicaId(id), unusedAddress));
@@ -240,7 +243,7 @@ final class PromoterTest {
         ArchiveOpener opener = () -> new Archive(store, ArchiveKeys.NONE, "g1");
         FileSystemDisk disk = new FileSystemDisk();
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
-        agreement.update(List.of());
+        agreement.applyPeerResponses(List.of());
         var dependencies = new RestoringReplica.Dependencies(
                 config,
                 opener,
@@ -248,7 +251,7 @@ final class PromoterTest {
                 Duration.ofSeconds(5),
                 raft,
                 disk,
-                new DiskReplayStorage(disk, raft, STATE_BYTES),
+                new DiskReplayStorage(disk, raft, STATE_STORE_MEMORY_BYTES),
                 (logBytes, spareBytes) -> capacityBytes,
                 secret,
                 new TreeMap<>(),
@@ -256,7 +259,7 @@ final class PromoterTest {
                 Runnable::run,
                 () -> {},
                 () -> Instant.ofEpochMilli(nowMillis),
-                this::nanos,
+                this::elapsedNanos,
                 new SplittableRandom(1));
         BackupReplayer replayer = new BackupReplayer(dependencies, file);
         startedReplayer = Optional.of(replayer);
@@ -314,7 +317,7 @@ final class PromoterTest {
                 .build();
     }
 
-    private PromoteStandbyRequest handOver() throws IOException {
+    private PromoteStandbyRequest prepareHandOverRequest() throws IOException {
         long index = append().index();
         primaryJournal.commitHandOverMark(START_MILLIS);
         return requestWithHandOverMark(TIMELINE_1, index);
@@ -347,7 +350,7 @@ final class PromoterTest {
         return replayer().progress().position().orElseThrow().index();
     }
 
-    private String keyContaining(String part) {
+    private String objectKeyContaining(String part) {
         return store.keys().stream()
                 .filter(key -> key.contains(part))
                 .findFirst()
@@ -358,10 +361,10 @@ final class PromoterTest {
     void replicaThatHasJustStartedCountsTowardTheMajority() throws Exception {
         HostPort address = new HostPort("127.0.0.1", FreePort.address().getPort());
         PeerProver prover = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60));
-        var peers = new GrpcRestorePeers(new TreeMap<>(Map.of(2, address)), prover, this::nanos);
-        Promoter promoter = standby(Optional.empty(), 2, peers);
+        var peers = new GrpcRestorePeers(new TreeMap<>(Map.of(2, address)), prover, this::elapsedNanos);
+        Promoter promoter = startStandby(Optional.empty(), 2, peers);
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(address.resolve(), 1 << 20);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         builder.addService(new StandbyGrpc.StandbyImplBase() {
             @Override
             public void sync(SyncStandbyRequest request, StreamObserver<SyncStandbyResponse> caller) {
@@ -386,7 +389,7 @@ final class PromoterTest {
 
     @Test
     void copyModePromotionStopsReplayAtItsEndIndexDespiteNewWrites() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         // Whenever the promotion lists the timelines, the primary writes and the replay thread gets a turn.
         FaultPolicy interleave = new FaultPolicy() {
             @Override
@@ -414,7 +417,7 @@ final class PromoterTest {
         appendAt(START_MILLIS + 1_001);
         restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 1_000));
 
-        standby(Optional.empty());
+        startStandby(Optional.empty());
 
         assertThat(replayedIndex()).isEqualTo(last.index());
     }
@@ -422,7 +425,7 @@ final class PromoterTest {
     @Test
     void replayContinuesAfterAFailedPromotion() throws Exception {
         primaryJournal.commitUserTable(2, ByteBuffer.allocate(1), START_MILLIS);
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         store.setFaults((operation, key) -> key.contains("/users/") ? Fault.DROP_REQUEST : Fault.NONE);
 
         assertThatThrownBy(() -> promoter.promote(COPY_REQUEST, OPERATOR)).hasMessageContaining("injected fault");
@@ -435,7 +438,7 @@ final class PromoterTest {
     @Test
     void pausedReplayResumesWhenAllOtherReplicasAllowIt() throws Exception {
         FakePeers peers = new FakePeers(List.of(healthyReplica(), healthyReplica()));
-        try (RestoringReplica replica = replicaWith(peers)) {
+        try (RestoringReplica replica = startReplicaWithPeers(peers)) {
             append();
             replica.handlePeerStateQuery(true);
             peers.replicasAllowingReplay = Set.of(2);
@@ -458,7 +461,7 @@ final class PromoterTest {
     @Test
     void promotingReplicaKeepsReplayPausedUntilThePromotionIsRejected() throws Exception {
         FakePeers peers = new FakePeers(List.of(healthyReplica().setCapacityBytes(1)));
-        try (RestoringReplica replica = replicaWith(peers)) {
+        try (RestoringReplica replica = startReplicaWithPeers(peers)) {
             peers.onQuery =
                     pause -> assertThat(replica.handlePeerStateQuery(false).getAllowsReplay())
                             .isEqualTo(!pause);
@@ -469,8 +472,8 @@ final class PromoterTest {
         }
     }
 
-    private RestoringReplica replicaWith(FakePeers peers) throws IOException {
-        Promoter promoter = standby(Optional.empty(), 1 + peers.facts.size(), peers);
+    private RestoringReplica startReplicaWithPeers(FakePeers peers) throws IOException {
+        Promoter promoter = startStandby(Optional.empty(), 1 + peers.peerReports.size(), peers);
         replayer().close();
         RestoringReplica replica = new RestoringReplica(promoter.dependencies());
         assertThat(pollAndReplay(replica)).isEqualTo(2);
@@ -478,7 +481,7 @@ final class PromoterTest {
     }
 
     private static long pollAndReplay(RestoringReplica replica) throws IOException {
-        replica.poll();
+        replica.pollPeers();
         replica.replay();
         return replica.info().getReplayedIndex();
     }
@@ -491,8 +494,8 @@ final class PromoterTest {
     }
 
     @Test
-    void takeOverAfterABackupResetRequiresANewReplayInsteadOfAcceptingDataLoss() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+    void takeOverAfterABackupResetIsRejectedUntilTheNewBackupIsReplayed() throws Exception {
+        Promoter promoter = startStandby(Optional.empty());
         resetBackup();
 
         assertRejected(promoter, withAcceptedLoss(TAKE_OVER_REQUEST, PromotionLoss.NEWER_ENTRIES), "wait until");
@@ -502,8 +505,8 @@ final class PromoterTest {
     }
 
     @Test
-    void takeOverAfterABackupResetReportsThatAnotherReplicaSealedTheTimeline() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+    void rejectedTakeOverAfterABackupResetReportsThatThePrimaryIsAlreadyFenced() throws Exception {
+        Promoter promoter = startStandby(Optional.empty());
         resetBackup();
         UUID self = file.membership().orElseThrow().groupUuid();
         archive.seal(TIMELINE_2, new Seal(Seal.Reason.TAKE_OVER, self, START_MILLIS));
@@ -513,7 +516,7 @@ final class PromoterTest {
 
     @Test
     void takeOverReportsDataLossIfReplayCannotRestartAfterABackupReset() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         resetBackup();
         store.setFaults((operation, key) -> key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
         // The first pass ends at the seal, and the second fails to download the checkpoint.
@@ -527,7 +530,7 @@ final class PromoterTest {
 
     @Test
     void takeOverIsRejectedWhileThePrimaryIsBetweenTwoTimelines() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         archive.seal(TIMELINE_1, RESET_SEAL);
 
         assertThatThrownBy(() -> promoter.promote(TAKE_OVER_REQUEST, OPERATOR))
@@ -538,27 +541,27 @@ final class PromoterTest {
     @Test
     void takeOverWithMissingUsersIsRejectedBeforeTheBackupIsSealed() throws Exception {
         commitUsers(1);
-        String users = keyContaining("/users/");
+        String users = objectKeyContaining("/users/");
         store.delete(users);
 
-        takeOverAcceptingLoss(standby(Optional.empty()), PromotionLoss.NEWER_USERS, users);
+        takeOverAcceptingLoss(startStandby(Optional.empty()), PromotionLoss.NEWER_USERS, users);
     }
 
     @Test
-    void missingUsersAreNoLossIfTheReplayedLogContainsThem() throws Exception {
+    void missingUserBackupCausesNoWarningIfTheLogContainsTheUsers() throws Exception {
         commitUsers(1);
         append();
-        store.delete(keyContaining("/users/"));
+        store.delete(objectKeyContaining("/users/"));
 
-        assertThat(standby(Optional.empty())
+        assertThat(startStandby(Optional.empty())
                         .promote(TAKE_OVER_REQUEST, OPERATOR)
                         .getWarning())
                 .isEmpty();
     }
 
     @Test
-    void plannedTakeOverRequiresTheMatchingActiveHandOverMark() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+    void plannedTakeOverRequiresAMatchingUncancelledHandOver() throws Exception {
+        Promoter promoter = startStandby(Optional.empty());
         assertRejected(
                 promoter,
                 requestWithHandOverMark(TIMELINE_2, 2),
@@ -566,7 +569,7 @@ final class PromoterTest {
                 "Copy the mark",
                 "set restore.from");
         assertRejected(promoter, requestWithHandOverMark(TIMELINE_1, 2), "does not have the mark", "mistyped");
-        PromoteStandbyRequest request = handOver();
+        PromoteStandbyRequest request = prepareHandOverRequest();
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
         assertRejected(promoter, withAcceptedLoss(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
         store.setFaults(FaultPolicy.NONE);
@@ -578,18 +581,18 @@ final class PromoterTest {
     }
 
     @Test
-    void restoreTimeBeforeTheHandOverMarkIsRejectedWithRemedies() throws Exception {
+    void restoreTimeBeforeTheHandOverIsRejectedWithAdvice() throws Exception {
         appendAt(START_MILLIS + 2_000);
-        PromoteStandbyRequest request = handOver();
+        PromoteStandbyRequest request = prepareHandOverRequest();
         restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 1_000));
 
-        assertRejected(standby(Optional.empty()), request, "remove restore.to", "omit --expect-mark");
+        assertRejected(startStandby(Optional.empty()), request, "remove restore.to", "omit --expect-mark");
     }
 
     @Test
     void handOverCancelledDuringPromotionChecksLeavesTheBackupUnsealed() throws Exception {
-        Promoter promoter = standby(Optional.empty());
-        PromoteStandbyRequest request = handOver();
+        Promoter promoter = startStandby(Optional.empty());
+        PromoteStandbyRequest request = prepareHandOverRequest();
         runBeforeTimelineSeal(() -> archive.withdrawHandOverMark(TIMELINE_1, START_MILLIS));
 
         assertThatThrownBy(() -> promoter.promote(request, OPERATOR))
@@ -603,16 +606,16 @@ final class PromoterTest {
         commitUsers(1);
         secret = ClusterSecret.of("another secret for this test".getBytes(StandardCharsets.UTF_8));
 
-        takeOverAcceptingLoss(standby(Optional.empty()), PromotionLoss.USER_SECRETS, "no user can log in");
+        takeOverAcceptingLoss(startStandby(Optional.empty()), PromotionLoss.USER_SECRETS, "no user can log in");
     }
 
     @Test
-    void everyNewerChangeOfUsersIsAudited() throws Exception {
+    void everyUserChangeAppliedByAPromotionIsAudited() throws Exception {
         commitUsers(100);
 
         List<String> changes = new ArrayList<>();
         for (ByteString command :
-                standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR).getCommandsList()) {
+                startStandby(Optional.empty()).promote(COPY_REQUEST, OPERATOR).getCommandsList()) {
             if (command.toStringUtf8().contains("keep newer users")) {
                 ChangeNote event = ChangeNote.parseFrom(
                         RecordAuditEvent.decode(command.asReadOnlyByteBuffer()).content());
@@ -645,25 +648,25 @@ final class PromoterTest {
     }
 
     @Test
-    void standbyLogMaySlightlyExceedTheSizeThresholdIfThePrimaryTrims() throws Exception {
+    void takeOverToleratesASlightlyOversizedLogIfThePrimaryAlsoTrims() throws Exception {
         appendCommand(new TrimLog(START_MILLIS, 1));
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         capacityBytes = replayer().logSize().bytes() * 100 / 85;
         assertRejected(promoter, TAKE_OVER_REQUEST, "free-space");
 
         capacityBytes = replayer().logSize().bytes() * 100 / 76;
 
-        assertThat(PromotionReports.operatorNotices(promoter.check(TAKE_OVER_REQUEST)))
+        assertThat(PromotionReports.operatorNotices(promoter.dryRunPromotion(TAKE_OVER_REQUEST)))
                 .anyMatch(text -> text.contains("oldest-messages"));
         assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(3);
     }
 
     @Test
-    void restoreTimeBetweenTwoTimelinesIsRejectedIfTheLaterOneLacksEntries() throws Exception {
+    void restoreTimeInAGapBetweenBackupTimelinesIsRejected() throws Exception {
         restoreBetweenTimelinesThatForkAt(2);
 
         assertRejected(
-                standby(Optional.empty()),
+                startStandby(Optional.empty()),
                 COPY_REQUEST,
                 "restorable time is " + Instant.ofEpochMilli(START_MILLIS + 1_000));
     }
@@ -672,7 +675,9 @@ final class PromoterTest {
     void timeDuringAFailoverIsRestorable() throws Exception {
         restoreBetweenTimelinesThatForkAt(3);
 
-        assertThat(standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR).getEndIndex())
+        assertThat(startStandby(Optional.empty())
+                        .promote(COPY_REQUEST, OPERATOR)
+                        .getEndIndex())
                 .isEqualTo(3);
     }
 
@@ -685,12 +690,12 @@ final class PromoterTest {
     }
 
     @Test
-    void readOnlySourceFailsTheChecksOfATakeOverIntoAnotherStore() throws Exception {
+    void takeOverRequiresWriteAccessToTheSourceBackup() throws Exception {
         backupStore = new InMemoryStore();
         store.setFaults(
                 (operation, key) -> operation == InMemoryStore.Operation.CREATE ? Fault.DROP_REQUEST : Fault.NONE);
 
-        assertRejected(standby(Optional.empty()), TAKE_OVER_REQUEST, "store-owner", "must write to restore.from");
+        assertRejected(startStandby(Optional.empty()), TAKE_OVER_REQUEST, "store-owner", "must write to restore.from");
     }
 
     @Test
@@ -724,7 +729,7 @@ final class PromoterTest {
         restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 2_000));
 
         assertRejected(
-                standby(Optional.empty()),
+                startStandby(Optional.empty()),
                 COPY_REQUEST,
                 "wrong clock",
                 Instant.ofEpochMilli(START_MILLIS + HOUR).toString());
@@ -759,12 +764,12 @@ final class PromoterTest {
                         new LogPosition(0, 0, START_MILLIS, 0),
                         START_MILLIS);
 
-        assertRejected(standby(Optional.empty()), TAKE_OVER_REQUEST, "store-owner", TIMELINE_2.toString());
+        assertRejected(startStandby(Optional.empty()), TAKE_OVER_REQUEST, "store-owner", TIMELINE_2.toString());
     }
 
     @Test
-    void failureAfterTheSealSaysThatThePrimaryIsFencedAndCanBeResumed() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+    void takeOverThatFailsAfterFencingThePrimaryIsReportedAndResumable() throws Exception {
+        Promoter promoter = startStandby(Optional.empty());
         runBeforeTimelineSeal(() -> {
             append();
             capacityBytes = 1;
@@ -782,9 +787,9 @@ final class PromoterTest {
 
     @Test
     void copyModePromotionToleratesAnUnreachableStoreButNotMissingEntries() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        PromotionReport report = promoter.check(COPY_REQUEST);
+        PromotionReport report = promoter.dryRunPromotion(COPY_REQUEST);
         assertThat(PromotionReports.describeFailures(report)).isEmpty();
         assertThat(PromotionReports.operatorNotices(report).get(0)).contains("may lack newer entries");
 
@@ -796,7 +801,7 @@ final class PromoterTest {
 
     @Test
     void standbyReportsThatTheBackupHasNoNewEntries() throws Exception {
-        standby(Optional.empty());
+        startStandby(Optional.empty());
         nowMillis += HOUR;
         replay();
         assertThat(replayer().progress().problem()).contains("the backup has no entry after");
@@ -813,27 +818,27 @@ final class PromoterTest {
     }
 
     @Test
-    void takeOverOfAnExplicitTimelineReportsAnotherUnreadableTimeline() throws Exception {
+    void takeOverReportsPossibleDataLossIfAnotherBackupTimelineIsUnreadable() throws Exception {
         openWriter(TIMELINE_2, START_MILLIS - 1);
-        String record = keyContaining(TIMELINE_2 + "/journal/");
+        String record = objectKeyContaining(TIMELINE_2 + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        takeOverAcceptingLoss(standby(Optional.of(TIMELINE_1)), PromotionLoss.NEWER_ENTRIES, record);
+        takeOverAcceptingLoss(startStandby(Optional.of(TIMELINE_1)), PromotionLoss.NEWER_ENTRIES, record);
     }
 
     @Test
     void unreadableTimelineStopsAStandbyAndReportsRemedies() throws Exception {
         openWriter(TIMELINE_2, START_MILLIS - 1);
-        String record = keyContaining(TIMELINE_2 + "/journal/");
+        String record = objectKeyContaining(TIMELINE_2 + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR))
+        assertThatThrownBy(() -> startStandby(Optional.empty()).promote(COPY_REQUEST, OPERATOR))
                 .hasMessageContainingAll(record, "restore.timeline", "out of the store");
     }
 
     @Test
     void takeOverReportsDataLossIfTheStandbyFollowsAnOlderTimeline() throws Exception {
-        Promoter promoter = standby(Optional.of(TIMELINE_1));
+        Promoter promoter = startStandby(Optional.of(TIMELINE_1));
         archive.seal(TIMELINE_1, RESET_SEAL);
         openWriter(TIMELINE_2, START_MILLIS + 1);
 
@@ -842,7 +847,7 @@ final class PromoterTest {
 
     @Test
     void takeOverReportsDataLossIfNoCheckpointCoversABackupGap() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         append();
         primaryJournal.commitGap(new LogPosition(10, 1, START_MILLIS, 0), START_MILLIS);
         append();
@@ -854,7 +859,7 @@ final class PromoterTest {
 
     @Test
     void replayReportsItsProgressAfterEachChunk() throws Exception {
-        standby(Optional.empty());
+        startStandby(Optional.empty());
         append();
         append();
         append();
@@ -873,7 +878,7 @@ final class PromoterTest {
 
     @Test
     void losslessTakeOverHasNoWarning() throws Exception {
-        Promoter promoter = standby(Optional.empty());
+        Promoter promoter = startStandby(Optional.empty());
         append();
 
         Promotion promotion = promoter.promote(TAKE_OVER_REQUEST, OPERATOR);
@@ -887,7 +892,7 @@ final class PromoterTest {
         archive.seal(TIMELINE_1, RESET_SEAL);
         openWriter(TIMELINE_2, START_MILLIS + 1);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR))
+        assertThatThrownBy(() -> startStandby(Optional.empty()).promote(COPY_REQUEST, OPERATOR))
                 .hasMessageContainingAll("no checkpoint", "restore.timeline", TIMELINE_1.toString());
     }
 }

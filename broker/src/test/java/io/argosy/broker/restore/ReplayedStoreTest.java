@@ -40,10 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Restores saved messages, which are in the state store instead of the log, from checkpoints and log entries. */
 final class ReplayedStoreTest {
 
-    private static final long STATE_BYTES = 32 << 20;
+    private static final long STATE_STORE_MEMORY_BYTES = 32 << 20;
     private static final int TOPIC_ID = 1;
     private static final ReplicaId SELF = new ReplicaId(1);
-    private static final String CHECKPOINT = "downloaded";
+    private static final String CHECKPOINT_DIRECTORY_NAME = "downloaded";
 
     /** A checkpoint in the data directory of an empty replica, and the last entry that it does not need. */
     private record ReplayStart(ReplayedStore.Location location, long trimIndex) {}
@@ -53,25 +53,25 @@ final class ReplayedStoreTest {
 
     @Test
     void savedMessagesComeFromTheCheckpointOrTheReplayAndSurviveACrash() throws IOException {
-        try (RocksStateStore store = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
+        try (RocksStateStore store = RocksStateStore.open(directory.resolve("primary"), STATE_STORE_MEMORY_BYTES)) {
             LeaderFixture primary = new LeaderFixture(store);
             List<LogEntry> log = new ArrayList<>();
             primary.machine.onApplied(log::addAll);
             primary.commit(new RaiseFeatureLevel(primary.nowMillis.get(), Feature.LEVEL_SUPPORTED));
             primary.commit(new CreateTopic(primary.nowMillis.get(), "invoices", 1, Duration.ofDays(3)));
             publish(primary, "read", "saved first");
-            ReplayStart withoutSaved = checkpoint(primary, "early");
-            TrimFixture.saveAndTrimAll(primary);
+            ReplayStart withoutSaved = createCheckpoint(primary, "early");
+            TrimFixture.saveMessagesAndTrimWholeLog(primary);
             publish(primary, "saved later");
-            ReplayStart withSaved = checkpoint(primary, "late");
-            TrimFixture.saveAndTrimAll(primary);
+            ReplayStart withSaved = createCheckpoint(primary, "late");
+            TrimFixture.saveMessagesAndTrimWholeLog(primary);
             SavedMessageTable saved = primary.state.savedMessages();
             primary.commit(new ReleaseSavedMessages(
                     primary.nowMillis.get(),
                     List.of(saved.planReleaseBelow(saved.find(TOPIC_ID, 0).orElseThrow(), 1)
                             .orElseThrow())));
             publish(primary, "in the log");
-            assertThat(savedRows(primary.state)).hasSize(2);
+            assertThat(savedMessageRows(primary.state)).hasSize(2);
 
             for (ReplayStart start : List.of(withoutSaved, withSaved)) {
                 replay(start, log);
@@ -79,7 +79,7 @@ final class ReplayedStoreTest {
                     restarted.applyLogUpTo(restarted.lastIndex());
 
                     ReplicatedState restored = restarted.state();
-                    assertThat(savedRows(restored)).isEqualTo(savedRows(primary.state));
+                    assertThat(savedMessageRows(restored)).isEqualTo(savedMessageRows(primary.state));
                     assertThat(restored.savedMessages().queues()).isEqualTo(saved.queues());
                     assertThat(restored.queues().minOffset(TOPIC_ID, 0)).isEqualTo(1);
                     assertThat(restored.queues().firstOffsetInLog(TOPIC_ID, 0)).isEqualTo(3);
@@ -99,11 +99,11 @@ final class ReplayedStoreTest {
         }
     }
 
-    private static List<SavedRow> savedRows(ReplicatedState state) {
+    private static List<SavedRow> savedMessageRows(ReplicatedState state) {
         return state.savedMessages().read(TOPIC_ID, 0, 1, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    private ReplayStart checkpoint(LeaderFixture primary, String name) throws IOException {
+    private ReplayStart createCheckpoint(LeaderFixture primary, String name) throws IOException {
         InetSocketAddress unusedAddress = InetSocketAddress.createUnresolved("localhost", 1);
         RaftConfig raft = new RaftConfig(
                 "g1",
@@ -114,8 +114,8 @@ final class ReplayedStoreTest {
                 RaftConfig.ElectionTiming.DEFAULT,
                 RaftConfig.ReplicationLimits.DEFAULT,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
-        var location = new ReplayedStore.Location(new FileSystemDisk(), raft, STATE_BYTES);
-        primary.machine.snapshot(location.resolve(CHECKPOINT));
+        var location = new ReplayedStore.Location(new FileSystemDisk(), raft, STATE_STORE_MEMORY_BYTES);
+        primary.machine.snapshot(location.resolve(CHECKPOINT_DIRECTORY_NAME));
         return new ReplayStart(location, primary.queues.trimIndex());
     }
 
@@ -123,7 +123,8 @@ final class ReplayedStoreTest {
     private static void replay(ReplayStart start, List<LogEntry> log) throws IOException {
         Membership membership = new Membership(new UUID(1, 1), List.of(new RaftMember(SELF, new UUID(2, 2))));
         LogPosition base = new LogPosition(start.trimIndex, start.trimIndex == 0 ? 0 : 1, 0, 0);
-        try (ReplayedStore store = ReplayedStore.create(start.location, membership, base, Optional.of(CHECKPOINT))) {
+        try (ReplayedStore store =
+                ReplayedStore.create(start.location, membership, base, Optional.of(CHECKPOINT_DIRECTORY_NAME))) {
             store.append(log.stream()
                     .filter(entry -> entry.index() > store.lastIndex())
                     .map(entry -> new ArchivedEntry(

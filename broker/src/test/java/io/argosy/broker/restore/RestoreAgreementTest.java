@@ -42,7 +42,7 @@ final class RestoreAgreementTest {
             files.add(file);
             agreements.add(new RestoreAgreement(raft, file, UUID::randomUUID));
         }
-        poll(1, 2, 3);
+        pollReplicasInOrder(1, 2, 3);
     }
 
     private RaftConfig config(int id, String dataDirectory) {
@@ -59,11 +59,11 @@ final class RestoreAgreementTest {
     }
 
     /** Lets the given replicas poll in this order. The other replicas are unreachable. */
-    private void poll(Integer... running) throws IOException {
+    private void pollReplicasInOrder(Integer... running) throws IOException {
         for (int self : running) {
             agreements
                     .get(self - 1)
-                    .update(IntStream.rangeClosed(1, 3)
+                    .applyPeerResponses(IntStream.rangeClosed(1, 3)
                             .filter(id -> id != self)
                             .mapToObj(id -> peer(id, List.of(running).contains(id)))
                             .toList());
@@ -88,7 +88,7 @@ final class RestoreAgreementTest {
     private void promoteAtReplica(int id, boolean takeOver, long endIndex) throws IOException {
         agreements
                 .get(id - 1)
-                .accept(Promotion.newBuilder()
+                .acceptPromotion(Promotion.newBuilder()
                         .setId(id)
                         .setTakeOver(takeOver)
                         .setEndIndex(endIndex)
@@ -118,12 +118,12 @@ final class RestoreAgreementTest {
         RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataDir());
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
 
-        agreement.update(List.of(runningBroker(0), peer(3, true)));
-        assertThat(agreement.groupExists()).isFalse();
+        agreement.applyPeerResponses(List.of(runningBroker(0), peer(3, true)));
+        assertThat(agreement.brokerGroupExists()).isFalse();
         assertThat(agreement.waitReason()).contains("replica 2", "move its data directory aside");
         assertThat(file.membership()).isEmpty();
 
-        agreement.update(List.of(peer(2, true), peer(3, true)));
+        agreement.applyPeerResponses(List.of(peer(2, true), peer(3, true)));
         assertThat(file.membership()).isPresent();
     }
 
@@ -133,18 +133,18 @@ final class RestoreAgreementTest {
         RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataDir());
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
 
-        agreement.update(List.of(runningBroker(3), peer(3, false)));
+        agreement.applyPeerResponses(List.of(runningBroker(3), peer(3, false)));
 
-        assertThat(agreement.groupExists()).isTrue();
+        assertThat(agreement.brokerGroupExists()).isTrue();
     }
 
     @Test
-    void withoutAMajorityTheTakeOverWithTheMostEntriesIsDecided() throws IOException {
+    void takeOverProposalWithTheMostEntriesWinsIfNoProposalHasAMajority() throws IOException {
         promoteAtReplica(1, false, 12);
         promoteAtReplica(2, true, 11);
         promoteAtReplica(3, true, 10);
 
-        poll(1, 2, 3);
+        pollReplicasInOrder(1, 2, 3);
 
         assertThat(decidedPromotionIds()).containsExactly(2L, 2L, 2L);
     }
@@ -154,22 +154,22 @@ final class RestoreAgreementTest {
         promoteAtReplica(1, true, 10);
         promoteAtReplica(2, true, 11);
 
-        poll(1, 2);
+        pollReplicasInOrder(1, 2);
         List<Long> early = decidedPromotionIds();
-        poll(3, 2, 1);
+        pollReplicasInOrder(3, 2, 1);
 
         assertThat(early).isEmpty();
         assertThat(decidedPromotionIds()).containsExactly(1L, 1L, 1L);
     }
 
     @Test
-    void replicaInTheMinorityDoesNotOverruleAMajorityThatHasNotDecidedYet() throws IOException {
+    void promotionAcceptedByAMajorityWinsOverAMinorityProposal() throws IOException {
         promoteAtReplica(1, true, 11);
         promoteAtReplica(2, false, 10);
-        agreements.get(2).accept(files.get(1).record().getPromotion());
+        agreements.get(2).acceptPromotion(files.get(1).record().getPromotion());
 
-        poll(1, 2, 3);
-        poll(1, 2, 3);
+        pollReplicasInOrder(1, 2, 3);
+        pollReplicasInOrder(1, 2, 3);
 
         assertThat(decidedPromotionIds()).containsExactly(2L, 2L, 2L);
     }

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SalvageTest {
 
     private static final long START_MILLIS = 1_700_000_000_000L;
-    private static final long STATE_BYTES = 32 << 20;
+    private static final long STATE_STORE_MEMORY_BYTES = 32 << 20;
     private static final long SEED = Long.getLong("argosy.firstSeed", 1);
     private static final Pattern CHUNK_KEY_PATTERN = Pattern.compile("/log/(\\d+)-");
 
@@ -82,7 +82,7 @@ final class SalvageTest {
                 new TimelineOwner(new UUID(2, 1), 0),
                 new LogPosition(0, 0, START_MILLIS, 0),
                 START_MILLIS);
-        try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
+        try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("primary"), STATE_STORE_MEMORY_BYTES)) {
             ReplicatedState state = ReplicatedState.of(rocks);
             ChunkBuilder chunk = new ChunkBuilder(writer.head().lastPosition());
             for (int index = 1; index <= 16; index++) {
@@ -106,7 +106,7 @@ final class SalvageTest {
                     chunk = new ChunkBuilder(chunk.lastPosition());
                 }
                 if (index == 8 || index == 12) {
-                    checkpoint(writer, index / 6 * 6);
+                    writeCheckpoint(writer, index / 6 * 6);
                 }
             }
         }
@@ -114,7 +114,7 @@ final class SalvageTest {
 
     private Command command(int index) {
         return switch (index) {
-            case 1 -> new RecordAuditEvent(START_MILLIS, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0));
+            case 1 -> new RecordAuditEvent(START_MILLIS, RecordAuditEvent.NEW_EVENT_NUMBER, ByteBuffer.allocate(0));
             case 2 -> new CreateTopic(START_MILLIS, "orders", 1, Duration.ofDays(1));
             default ->
                 new PublishBatch.Builder(topicId, 0, START_MILLIS + index, PublishBatch.ClientHash.NONE, 1, 2)
@@ -123,7 +123,7 @@ final class SalvageTest {
         };
     }
 
-    private void checkpoint(JournalWriter writer, int index) throws IOException {
+    private void writeCheckpoint(JournalWriter writer, int index) throws IOException {
         CheckpointUpload upload = writer.beginCheckpoint(index, 1, directory.resolve("snapshot" + index), 1, true);
         while (upload.uploadNext()) {
             assertThat(upload.processedBytes()).isLessThanOrEqualTo(upload.totalBytes());
@@ -159,7 +159,7 @@ final class SalvageTest {
     private BackupReplayer start(String replica, boolean salvage, Optional<Instant> to) throws IOException {
         RaftConfig raft = raftConfig(replica);
         RestoreFile file = RestoreFile.open(disk, raft.dataDir());
-        new RestoreAgreement(raft, file, UUID::randomUUID).update(List.of());
+        new RestoreAgreement(raft, file, UUID::randomUUID).applyPeerResponses(List.of());
         return new BackupReplayer(
                 new RestoringReplica.Dependencies(
                         new RestoreConfig("file:/backup", to, Optional.empty(), salvage),
@@ -168,7 +168,7 @@ final class SalvageTest {
                         Duration.ofSeconds(5),
                         raft,
                         disk,
-                        new DiskReplayStorage(disk, raft, STATE_BYTES),
+                        new DiskReplayStorage(disk, raft, STATE_STORE_MEMORY_BYTES),
                         (logBytes, spareBytes) -> 1 << 30,
                         ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8)),
                         new TreeMap<>(),
@@ -270,7 +270,7 @@ final class SalvageTest {
     }
 
     @Test
-    void normalRestoreSuggestsSalvageAndRevertsItAfterARepair() throws IOException {
+    void normalRestoreOfARepairedBackupRecoversEntriesSkippedBySalvage() throws IOException {
         String chunk = keysContaining("/log/").get(1);
         byte[] intact = removeObject(chunk);
         assertThat(replay("a", false).progress().problem()).contains(chunk, "restore.salvage");
@@ -285,7 +285,7 @@ final class SalvageTest {
     }
 
     @Test
-    void replicaWhoseStateLacksALostEntryEndsWithTheSameLogAsANewOne() throws IOException {
+    void partlyRestoredAndFreshReplicasSalvageIdenticalLogs() throws IOException {
         replay("behind", false, Optional.of(Instant.ofEpochMilli(START_MILLIS + 7)));
         removeObject(keysContaining("/log/").get(2));
 
@@ -298,16 +298,17 @@ final class SalvageTest {
     }
 
     @Test
-    void replicaWithMoreDataBlocksThePromotionAndOneWithLessIsDiscarded() throws IOException {
+    void promotionMustUseTheReplicaThatSalvagedTheMostData() throws IOException {
         ReplayResult intact = replay("intact", true);
         removeObject(keysContaining("/log/").get(1));
         SalvageLoss lost = replay("damaged", true).salvageLoss();
         var peer = SyncStandbyResponse.newBuilder()
                 .setInfo(RestoreInfo.newBuilder().setReplayedIndex(16).setChecksPromotion(true));
 
-        assertThat(lost.conflictWith(peer.build(), 1, 16)).isPresent();
-        peer.getRecordBuilder().addAllLost(lost.entries());
-        assertThat(intact.salvageLoss().conflictWith(peer.build(), 1, 16)).isEmpty();
+        assertThat(lost.promotionConflictWith(peer.build(), 1, 16)).isPresent();
+        peer.getRecordBuilder().addAllLost(lost.lostEntries());
+        assertThat(intact.salvageLoss().promotionConflictWith(peer.build(), 1, 16))
+                .isEmpty();
         try (BackupReplayer damaged = start("damaged", true, Optional.empty())) {
             assertThat(damaged.stepTowardPromotionIndex(Promotion.newBuilder()
                             .setTimeline(intact.timeline())

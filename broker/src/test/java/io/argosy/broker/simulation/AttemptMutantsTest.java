@@ -34,7 +34,7 @@ class AttemptMutantsTest {
      * @param detectingTest that must fail, Class.method
      */
     record Mutant(String description, String file, String originalCode, String mutatedCode, String detectingTest) {
-        SourceChange change() {
+        SourceChange sourceChange() {
             return new SourceChange("io.argosy.broker.", file, originalCode, mutatedCode);
         }
 
@@ -49,7 +49,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message is dead-lettered for a stale attempt",
                         "state/group/ConsumerGroupTable.java",
-                        ".filter(lease -> lease.nonce() == settled.nonce())",
+                        ".filter(lease -> lease.receiptNonce() == settled.nonce())",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.deadLetterMoveWithAStaleAttemptHasNoEffect"),
                 new Mutant(
@@ -61,8 +61,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message is dead-lettered although its lease has ended",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "if (!groupTable.ackLeasedMessage(release.cause().movedMessage().orElseThrow())) {",
-                        "if (!groupTable.ackLeasedMessage(release.cause().movedMessage().orElseThrow()) && topic.isEmpty()) {",
+                        "if (!groupTable.ackLeasedMessage(\n                release.cause().deadLetteredOrRedrivenMessage().orElseThrow())) {",
+                        "if (!groupTable.ackLeasedMessage(release.cause().deadLetteredOrRedrivenMessage().orElseThrow()) && topic.isEmpty()) {",
                         "state.release.ConditionalEnqueueApplierTest.deadLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "an atomic send stores its output although another consumer holds the input",
@@ -81,7 +81,7 @@ class AttemptMutantsTest {
                         "leader/deadletter/DeadLetterMover.java",
                         "if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {",
                         "if (outcome == null) {",
-                        "leader.consume.DeadLettersTest.deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove"),
+                        "leader.consume.DeadLettersTest.deadLetteredMessageIsNotRedeliveredDespiteAConcurrentLeaseExtension"),
                 new Mutant(
                         "expiring dead-letter messages are dead-lettered again",
                         "leader/deadletter/RetentionDeadLetterJob.java",
@@ -115,13 +115,13 @@ class AttemptMutantsTest {
                 new Mutant(
                         "dead letters become dead letters",
                         "leader/leases/LeaderSubscriptions.java",
-                        "return !isDeadLetterTopic && policies",
-                        "return policies",
+                        "return !isDeadLetterTopic && deliverySettings",
+                        "return deliverySettings",
                         "leader.consume.DeadLettersTest.deadLetterThatFailsStaysInTheDeadLetterQueue"),
                 new Mutant(
                         "a receipt handle from before a seek stays valid",
                         "state/group/QueueProgress.java",
-                        "minValidNonce = Math.max(minValidNonce, newHandlesFrom);",
+                        "minValidReceiptNonce = Math.max(minValidReceiptNonce, newHandlesFrom);",
                         "",
                         "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
@@ -139,8 +139,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a consumer gets messages in order before the log knows that it has them",
                         "leader/consume/ReceiveOperation.java",
-                        "if (active.orElseThrow().subscription.isFifo())",
-                        "if (active.isEmpty())",
+                        "if (activeSubscription.orElseThrow().subscription.isFifo())",
+                        "if (activeSubscription.isEmpty())",
                         "leader.consume.MessageOrderTest.newLeaderDoesNotDeliverTheSuccessorOfAnInFlightMessage"),
                 new Mutant(
                         "message groups move to queues that are added",
@@ -171,12 +171,12 @@ class AttemptMutantsTest {
                         "leader/timer/TransactionResolver.java",
                         "|| find(decision).isPresent();",
                         ";",
-                        "leader.timer.DelayedMessagesTest.newLeaderChecksAgainBeforeItReportsAnUnknownTransaction"),
+                        "leader.timer.DelayedMessagesTest.newLeaderDoesNotReportANotYetAppliedTransactionAsUnknown"),
                 new Mutant(
                         "a replica that leads again does not look for what a snapshot brought",
                         "leader/timer/DelayedMessageScheduler.java",
-                        "scanStart = BEGINNING;\n            clockChecksLeft",
-                        "clockChecksLeft",
+                        "scanStart = INITIAL_SCAN_POSITION;\n            clockSyncWaitsLeft",
+                        "clockSyncWaitsLeft",
                         "leader.timer.DelayedMessagesTest.messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain"),
                 new Mutant(
                         "receipt handles from before a restore stay valid",
@@ -189,7 +189,7 @@ class AttemptMutantsTest {
                         "state/restore/RestoreApplier.java",
                         "tickets = tickets.withSkip(new TicketNumbering.Skip(lastRestoredIndex, command.pendingMessageTicketShift()));",
                         "",
-                        "state.restore.RestoreApplierTest.pendingMessageTicketsIssuedAfterTheRestorePointMatchNoMessage"),
+                        "state.restore.RestoreApplierTest.pendingMessageIdsIssuedAfterTheRestorePointAreInvalid"),
                 new Mutant(
                         "retention deletes restored messages at once",
                         "state/restore/RestoreApplier.java",
@@ -207,14 +207,14 @@ class AttemptMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void mutantCompiles(Mutant mutant) {
-        assertThatCode(mutant.change()::load).doesNotThrowAnyException();
+        assertThatCode(mutant.sourceChange()::load).doesNotThrowAnyException();
     }
 
     @ParameterizedTest
     @MethodSource("mutants")
     @LongRun
     void mutantIsDetected(Mutant mutant, @TempDir Path directory) throws Exception {
-        SourceChange change = mutant.change();
+        SourceChange change = mutant.sourceChange();
         int dot = mutant.detectingTest.lastIndexOf('.');
         String test = "io.argosy.broker." + mutant.detectingTest.substring(0, dot);
         String method = mutant.detectingTest.substring(dot + 1);
@@ -243,7 +243,7 @@ class AttemptMutantsTest {
             }
         }
         try {
-            invokeAnnotated(test, BeforeEach.class);
+            invokeAnnotatedMethods(test, BeforeEach.class);
             Method run = Stream.of(type.getDeclaredMethods())
                     .filter(each -> each.getName().equals(method))
                     .findFirst()
@@ -257,11 +257,11 @@ class AttemptMutantsTest {
             }
             throw failed;
         } finally {
-            invokeAnnotated(test, AfterEach.class);
+            invokeAnnotatedMethods(test, AfterEach.class);
         }
     }
 
-    private static void invokeAnnotated(Object test, Class<? extends Annotation> annotation) throws Exception {
+    private static void invokeAnnotatedMethods(Object test, Class<? extends Annotation> annotation) throws Exception {
         for (Method method : test.getClass().getDeclaredMethods()) {
             if (method.isAnnotationPresent(annotation)) {
                 method.setAccessible(true);

@@ -102,10 +102,10 @@ final class BrokerWorkload implements Workload {
     @Override
     public SimulatedStateMachine createStateMachine(int position, Disk disk) {
         Machine machine = directory.isEmpty()
-                ? new Machine(new InMemoryStateStore(disk), store -> ((InMemoryStateStore) store).crash())
+                ? new Machine(new InMemoryStateStore(disk), store -> ((InMemoryStateStore) store).crashAndReopen())
                 : new Machine(
                         TwinStateStore.empty(directory.get().resolve("store" + machines.size()), disk),
-                        store -> ((TwinStateStore) store).crash());
+                        store -> ((TwinStateStore) store).crashAndReopen());
         machines.add(machine);
         return machine;
     }
@@ -165,7 +165,7 @@ final class BrokerWorkload implements Workload {
             return new ConfigureTopic(
                             operation,
                             name,
-                            settings.withRetentionGracePeriod(oldRetention(operation)),
+                            settings.withRetentionGracePeriod(retentionGracePeriodFor(operation)),
                             operation % 3 == 0)
                     .encode();
         }
@@ -178,8 +178,8 @@ final class BrokerWorkload implements Workload {
         }
         if (roll == 13) {
             String group = "g" + random.nextInt(3);
-            ConsumerGroupSettings settings = settings(random)
-                    .ifAllFail(randomAllFailPolicy(operation))
+            ConsumerGroupSettings settings = randomGroupSettings(random)
+                    .withAllFailPolicy(consumerOutagePolicyFor(operation))
                     .withChangeTime(changeTimeMillis(operation));
             return new ConfigureConsumerGroup(operation, group, settings, operation % 3 == 0).encode();
         }
@@ -196,7 +196,7 @@ final class BrokerWorkload implements Workload {
             return pendingMessageCommand(operation, random);
         }
         if (roll < 43) {
-            return atomicSend(operation, random);
+            return atomicSendCommand(operation, random);
         }
         if (roll < 49) {
             return restoreOrPurgeCommand(operation, random);
@@ -240,7 +240,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Returns a grace period that ends immediately, soon, or after the run. */
-    private static RetentionGracePeriod oldRetention(long operation) {
+    private static RetentionGracePeriod retentionGracePeriodFor(long operation) {
         return operation % 2 == 0
                 ? RetentionGracePeriod.NONE
                 : new RetentionGracePeriod(operation + operation % 7 * 50, Duration.ZERO);
@@ -251,12 +251,12 @@ final class BrokerWorkload implements Workload {
         return operation % 5 * (operation / 100);
     }
 
-    private static Optional<ConsumerGroupSettings.AllFailPolicy> randomAllFailPolicy(long operation) {
+    private static Optional<ConsumerGroupSettings.AllFailPolicy> consumerOutagePolicyFor(long operation) {
         ConsumerGroupSettings.AllFailPolicy[] all = ConsumerGroupSettings.AllFailPolicy.values();
         return operation % 7 < all.length ? Optional.of(all[(int) (operation % 7)]) : Optional.empty();
     }
 
-    private static ConsumerGroupSettings settings(SplittableRandom random) {
+    private static ConsumerGroupSettings randomGroupSettings(SplittableRandom random) {
         return new ConsumerGroupSettings(
                 randomlyPresent(random.nextInt(4), random),
                 randomlyPresent(
@@ -288,11 +288,11 @@ final class BrokerWorkload implements Workload {
                 1 + random.nextInt(10),
                 random.nextInt(2),
                 ConsumerProgressWorkload.randomOffset(operation, random),
-                random.nextInt(ConsumerProgressWorkload.LEASE_NONCE_COUNT));
+                random.nextInt(ConsumerProgressWorkload.RANDOM_LEASE_NONCE_BOUND));
     }
 
     /** The result may be valid, be a duplicate, or refer to a missing queue or lease. */
-    private static ByteBuffer atomicSend(long operation, SplittableRandom random) {
+    private static ByteBuffer atomicSendCommand(long operation, SplittableRandom random) {
         int count = 1 + random.nextInt(3);
         List<ByteString> messages = new ArrayList<>();
         List<ConditionalEnqueue.QueueTarget> places = new ArrayList<>();
@@ -458,7 +458,7 @@ final class BrokerWorkload implements Workload {
                     state.machine().entryTimeMillis() * 31 + ConsumerProgressWorkload.hashOf(state.consumerGroups());
             hash = hash * 31 + state.features().current();
             hash = (hash * 31 + queues.trimIndex()) * 31 + pendingMessagesHash();
-            hash = hash * 31 + state.consumerGroups().deleted().hashCode();
+            hash = hash * 31 + state.consumerGroups().deletedGroups().hashCode();
             for (TopicView topic : Stream.concat(
                             state.topics().all().stream(), state.topics().softDeletedTopics())
                     .toList()) {

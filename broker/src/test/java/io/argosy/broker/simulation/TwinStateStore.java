@@ -31,7 +31,7 @@ final class TwinStateStore implements StateStore {
     private static final String ROCKSDB_FILE_PREFIX = "rocksdb-";
 
     /** RocksDB's own, among those of the family META. */
-    private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] APPLIED_INDEX_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] MIN_KEY = {};
     private static final byte[] MAX_KEY = new byte[64];
@@ -42,16 +42,16 @@ final class TwinStateStore implements StateStore {
 
     private final Path directory;
     private final Disk disk;
-    private final InMemoryStateStore memory;
-    private final RocksStateStore rocks;
-    private int copyCount;
+    private final InMemoryStateStore inMemoryStore;
+    private final RocksStateStore rocksDbStore;
+    private int directoryCopyCount;
 
     /** @param directory real and of its own; what RocksDB holds there must be what the map holds */
-    private TwinStateStore(Path directory, Disk disk, InMemoryStateStore memory) {
+    private TwinStateStore(Path directory, Disk disk, InMemoryStateStore inMemoryStore) {
         this.directory = directory;
         this.disk = disk;
-        this.memory = memory;
-        this.rocks = RocksStateStore.open(directory.resolve("state"), MEMORY_BYTES);
+        this.inMemoryStore = inMemoryStore;
+        this.rocksDbStore = RocksStateStore.open(directory.resolve("state"), MEMORY_BYTES);
         assertStoresEqual("opening");
     }
 
@@ -60,9 +60,9 @@ final class TwinStateStore implements StateStore {
     }
 
     /** Returns both stores as a restarted process finds them. */
-    TwinStateStore crash() {
-        rocks.close();
-        return new TwinStateStore(directory, disk, memory.crash());
+    TwinStateStore crashAndReopen() {
+        rocksDbStore.close();
+        return new TwinStateStore(directory, disk, inMemoryStore.crashAndReopen());
     }
 
     private static void require(boolean holds, String what) {
@@ -72,8 +72,10 @@ final class TwinStateStore implements StateStore {
     }
 
     private void assertStoresEqual(String after) {
-        require(rocks.appliedIndex() == memory.appliedIndex(), "applied index after " + after);
-        require(rocks.durableAppliedIndex() == memory.durableAppliedIndex(), "durable index after " + after);
+        require(rocksDbStore.appliedIndex() == inMemoryStore.appliedIndex(), "applied index after " + after);
+        require(
+                rocksDbStore.durableAppliedIndex() == inMemoryStore.durableAppliedIndex(),
+                "durable index after " + after);
         for (Family family : Family.values()) {
             scan(family, MIN_KEY, MAX_KEY, (key, value) -> true);
         }
@@ -81,8 +83,8 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public Optional<byte[]> get(Family family, byte[] key) {
-        Optional<byte[]> inMemory = memory.get(family, key);
-        Optional<byte[]> onDisk = rocks.get(family, key);
+        Optional<byte[]> inMemory = inMemoryStore.get(family, key);
+        Optional<byte[]> onDisk = rocksDbStore.get(family, key);
         require(Arrays.equals(inMemory.orElse(null), onDisk.orElse(null)), family + " " + Arrays.toString(key));
         return inMemory;
     }
@@ -95,18 +97,18 @@ final class TwinStateStore implements StateStore {
     @SuppressWarnings("ArrayRecordComponent") // compared as arrays
     private record Pair(byte[] key, byte[] value) {}
 
-    private void scanBoth(String what, Scan scan, BiPredicate<byte[], byte[]> visitor) {
+    private void scanBothStores(String what, Scan scan, BiPredicate<byte[], byte[]> visitor) {
         List<Pair> seen = new ArrayList<>();
         boolean[] stopped = new boolean[1];
-        scan.scan(memory, (key, value) -> {
+        scan.scan(inMemoryStore, (key, value) -> {
             seen.add(new Pair(key.clone(), value.clone()));
             boolean on = visitor.test(key, value);
             stopped[0] |= !on;
             return on;
         });
         int[] next = new int[1];
-        scan.scan(rocks, (key, value) -> {
-            if (Arrays.equals(key, APPLIED_KEY)) {
+        scan.scan(rocksDbStore, (key, value) -> {
+            if (Arrays.equals(key, APPLIED_INDEX_KEY)) {
                 return true;
             }
             require(next[0] < seen.size(), what + ", RocksDB has more: " + Arrays.toString(key));
@@ -121,12 +123,12 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        scanBoth("scan of " + family, (store, predicate) -> store.scan(family, from, to, predicate), visitor);
+        scanBothStores("scan of " + family, (store, predicate) -> store.scan(family, from, to, predicate), visitor);
     }
 
     @Override
     public void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        scanBoth(
+        scanBothStores(
                 "backward scan of " + family,
                 (store, predicate) -> store.scanBackwards(family, from, to, predicate),
                 visitor);
@@ -134,41 +136,41 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public Batch newBatch() {
-        return new TwinBatch(memory.newBatch(), rocks.newBatch());
+        return new TwinBatch(inMemoryStore.newBatch(), rocksDbStore.newBatch());
     }
 
     @Override
     public void write(Batch batch, long appliedIndex) {
         TwinBatch both = (TwinBatch) batch;
-        memory.write(both.inMemory, appliedIndex);
-        rocks.write(both.onDisk, appliedIndex);
+        inMemoryStore.write(both.inMemoryBatch, appliedIndex);
+        rocksDbStore.write(both.rocksDbBatch, appliedIndex);
     }
 
     @Override
     public void flush() {
-        memory.flush();
-        rocks.flush();
+        inMemoryStore.flush();
+        rocksDbStore.flush();
         assertStoresEqual("a flush");
     }
 
     @Override
     public long appliedIndex() {
-        return memory.appliedIndex();
+        return inMemoryStore.appliedIndex();
     }
 
     @Override
     public long durableAppliedIndex() {
-        return memory.durableAppliedIndex();
+        return inMemoryStore.durableAppliedIndex();
     }
 
     @Override
     public long snapshot(Path target) throws IOException {
-        long index = memory.snapshot(target);
-        Path copy = directory.resolve("copy" + copyCount++);
-        long onDisk = rocks.snapshot(copy);
+        long index = inMemoryStore.snapshot(target);
+        Path copy = directory.resolve("copy" + directoryCopyCount++);
+        long onDisk = rocksDbStore.snapshot(copy);
         require(onDisk == index, "index of a snapshot");
         // A checkpoint flushes what it copies.
-        memory.flush();
+        inMemoryStore.flush();
         try (Stream<Path> files = Files.list(copy)) {
             for (Path file : files.sorted().toList()) {
                 try (Disk.DiskFile made = disk.open(target.resolve(ROCKSDB_FILE_PREFIX + file.getFileName()), true)) {
@@ -184,15 +186,15 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public void restore(Path source) throws IOException {
-        Path copy = directory.resolve("copy" + copyCount++);
+        Path copy = directory.resolve("copy" + directoryCopyCount++);
         Files.createDirectories(copy);
         for (String name : disk.list(source)) {
             if (name.startsWith(ROCKSDB_FILE_PREFIX)) {
                 Files.write(copy.resolve(name.substring(ROCKSDB_FILE_PREFIX.length())), readFile(source.resolve(name)));
             }
         }
-        memory.restore(source);
-        rocks.restore(copy);
+        inMemoryStore.restore(source);
+        rocksDbStore.restore(copy);
         delete(copy);
         assertStoresEqual("a restoration");
     }
@@ -220,32 +222,32 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public void close() {
-        rocks.close();
+        rocksDbStore.close();
     }
 
-    private record TwinBatch(Batch inMemory, Batch onDisk) implements Batch {
+    private record TwinBatch(Batch inMemoryBatch, Batch rocksDbBatch) implements Batch {
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            inMemory.put(family, key, value);
-            onDisk.put(family, key, value);
+            inMemoryBatch.put(family, key, value);
+            rocksDbBatch.put(family, key, value);
         }
 
         @Override
         public void delete(Family family, byte[] key) {
-            inMemory.delete(family, key);
-            onDisk.delete(family, key);
+            inMemoryBatch.delete(family, key);
+            rocksDbBatch.delete(family, key);
         }
 
         @Override
         public void deleteRange(Family family, byte[] from, byte[] to) {
-            inMemory.deleteRange(family, from, to);
-            onDisk.deleteRange(family, from, to);
+            inMemoryBatch.deleteRange(family, from, to);
+            rocksDbBatch.deleteRange(family, from, to);
         }
 
         @Override
         public void close() {
-            inMemory.close();
-            onDisk.close();
+            inMemoryBatch.close();
+            rocksDbBatch.close();
         }
     }
 }

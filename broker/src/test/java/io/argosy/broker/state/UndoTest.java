@@ -71,7 +71,7 @@ final class UndoTest {
 
     private static final long NOW = 1_700_000_000_000L;
     private static final long MINUTE = 60_000;
-    private static final long UNDO_DEADLINE = NOW + UndoWindow.DELETION.toMillis();
+    private static final long UNDO_DEADLINE = NOW + UndoWindow.UNDELETE_PERIOD.toMillis();
     private static final Duration THREE_DAYS = Duration.ofDays(3);
     private static final int ORDERS_ID = 1;
 
@@ -90,7 +90,7 @@ final class UndoTest {
     /** From what is stored, without an entry that is applied again. */
     private void restart() {
         leader.machine.flush();
-        store = store.crash();
+        store = store.crashAndReopen();
         leader = new LeaderFixture(store, leader.raft.entries());
     }
 
@@ -317,7 +317,7 @@ final class UndoTest {
 
     /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
     @Test
-    void lateDuplicateIsDetectedAfterABatchWithOlderIds() {
+    void retriedBatchesAreDeduplicatedEvenIfMessageIdsAreOutOfOrder() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         send(5, 200);
         send(6, 100);
@@ -396,7 +396,7 @@ final class UndoTest {
         leads[0] = false;
         due.purgeExpired();
         assertThat(leader.topics.softDeletedTopics()).hasSize(1);
-        assertThat(leader.groupTable.deleted()).hasSize(1);
+        assertThat(leader.groupTable.deletedGroups()).hasSize(1);
 
         leads[0] = true;
         due.purgeExpired();
@@ -407,7 +407,7 @@ final class UndoTest {
     }
 
     @Test
-    void latePurgeAffectsNeitherARestoreNorALaterDeletion() {
+    void stalePurgeCommandDoesNotAffectUndeletedOrRedeletedResources() {
         consumeMessages("billing", 1);
         assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(restoreOrPurgeGroup(1, Action.GONE, "")).isEqualTo(Result.MISSING);
@@ -417,7 +417,7 @@ final class UndoTest {
         assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(restoreOrPurgeGroup(1, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(leader.topics.softDeletedTopics()).hasSize(1);
-        assertThat(leader.groupTable.deleted()).hasSize(1);
+        assertThat(leader.groupTable.deletedGroups()).hasSize(1);
     }
 
     @Test
@@ -464,7 +464,8 @@ final class UndoTest {
                         .mapToLong(TopicView::restorableUntilMillis)
                         .min())
                 .hasValue(UNDO_DEADLINE + 1);
-        assertThat(leader.groupTable.deleted().get(0).restorableUntilMillis()).isEqualTo(UNDO_DEADLINE + 1);
+        assertThat(leader.groupTable.deletedGroups().get(0).restorableUntilMillis())
+                .isEqualTo(UNDO_DEADLINE + 1);
         assertThat(rowCount(Family.GROUPS)).isEqualTo(UndoWindow.SOFT_DELETED_MAX);
     }
 
@@ -499,7 +500,7 @@ final class UndoTest {
 
         assertThat(lag("billing")).isEqualTo(4);
         assertThat(lag("billing-new")).isEqualTo(9);
-        assertThat(leader.groupTable.settings("billing").attempts()).contains(3);
+        assertThat(leader.groupTable.settings("billing").deliveryAttempts()).contains(3);
         assertThat(leader.groupTable.shouldSyncSettings("billing", ofTheOther, NOW))
                 .as("from a broker group that still has the other one")
                 .isFalse();
@@ -514,7 +515,7 @@ final class UndoTest {
 
         leader.commit(new DeleteTopic(NOW, "orders"));
 
-        assertThat(leader.groupTable.deleted().get(0).topicIds()).isEmpty();
+        assertThat(leader.groupTable.deletedGroups().get(0).topicIds()).isEmpty();
         assertThat(rowCount(Family.PROGRESS)).isZero();
     }
 
@@ -626,7 +627,7 @@ final class UndoTest {
     }
 
     @Test
-    void brokerGroupThatUndeletesATopicLastDoesNotShortenItsRetentionElsewhere() {
+    void topicUndeleteDoesNotShortenRetentionInOtherBrokerGroups() {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, Duration.ofHours(1)));
         deleteTopic("orders");
@@ -635,8 +636,8 @@ final class UndoTest {
         restoreOrPurgeTopic(ORDERS_ID, Action.REPLACE, "orders");
         other.commit(RestoreOrPurgeDeleted.ofTopic(NOW + 5, ORDERS_ID, Action.REPLACE, UNDO_DEADLINE, NOW, "orders"));
 
-        TopicSettings longer = leader.topics.topic("orders").orElseThrow().sharedSettings();
-        TopicSettings shorter = other.topics.topic("orders").orElseThrow().sharedSettings();
+        TopicSettings longer = leader.topics.topic("orders").orElseThrow().clusterWideSettings();
+        TopicSettings shorter = other.topics.topic("orders").orElseThrow().clusterWideSettings();
         assertThat(longer.isNewerThan(shorter)).isTrue();
     }
 

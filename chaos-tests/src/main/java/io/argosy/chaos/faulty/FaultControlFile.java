@@ -38,13 +38,13 @@ public final class FaultControlFile {
     private static final ActiveFault NONE = new ActiveFault(FaultKind.NONE, 0);
 
     private final Path file;
-    private final Path triggeredMarker;
+    private final Path faultTriggeredFile;
 
     /** @param configuration the broker's configuration file, as passed to {@code --config} */
     FaultControlFile(Path configuration) {
         String name = configuration.getFileName().toString().replaceAll("\\.yaml$", "");
         this.file = configuration.resolveSibling(name + ".trouble");
-        this.triggeredMarker = configuration.resolveSibling(name + ".felt");
+        this.faultTriggeredFile = configuration.resolveSibling(name + ".felt");
     }
 
     /** Returns a replica's control file in the cluster's directory. */
@@ -57,7 +57,7 @@ public final class FaultControlFile {
     /** Activates a fault until {@link #deactivate} is called. */
     public void activate(FaultKind kind, long millis) {
         try {
-            Files.deleteIfExists(triggeredMarker);
+            Files.deleteIfExists(faultTriggeredFile);
             // Replace the control file atomically, because the broker process can read it at any time.
             Path whole = file.resolveSibling(file.getFileName() + ".new");
             Files.writeString(whole, kind.name().toLowerCase(Locale.ROOT) + " " + millis);
@@ -75,7 +75,7 @@ public final class FaultControlFile {
     public boolean deactivate() {
         try {
             Files.deleteIfExists(file);
-            return Files.deleteIfExists(triggeredMarker);
+            return Files.deleteIfExists(faultTriggeredFile);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -100,8 +100,8 @@ public final class FaultControlFile {
     /** Creates a marker file, which tells the test that the injected fault has affected an operation of the broker. */
     void markTriggered() {
         try {
-            if (!Files.exists(triggeredMarker)) {
-                Files.write(triggeredMarker, new byte[0]);
+            if (!Files.exists(faultTriggeredFile)) {
+                Files.write(faultTriggeredFile, new byte[0]);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -18,36 +18,36 @@ final class FaultyDisk extends ForwardingDisk {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final FaultControlFile fault;
+    private final FaultControlFile faultControlFile;
 
-    FaultyDisk(Disk disk, FaultControlFile fault) {
+    FaultyDisk(Disk disk, FaultControlFile faultControlFile) {
         super(disk);
-        this.fault = fault;
+        this.faultControlFile = faultControlFile;
     }
 
     private void beforeSync() throws IOException {
-        FaultControlFile.ActiveFault now = fault.readActiveFault();
+        FaultControlFile.ActiveFault now = faultControlFile.readActiveFault();
         if (now.kind() == FaultKind.SLOW) {
-            fault.markTriggered();
+            faultControlFile.markTriggered();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(now.delayOrShiftMillis()));
         } else if (now.kind() == FaultKind.ERROR) {
-            fault.markTriggered();
+            faultControlFile.markTriggered();
             throw new IOException("Input/output error");
         }
-        while (fault.readActiveFault().kind() == FaultKind.HANG) {
-            fault.markTriggered();
+        while (faultControlFile.readActiveFault().kind() == FaultKind.HANG) {
+            faultControlFile.markTriggered();
             LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
     private void beforeWrite() throws IOException {
-        FaultKind kind = fault.readActiveFault().kind();
+        FaultKind kind = faultControlFile.readActiveFault().kind();
         if (kind == FaultKind.FULL) {
-            fault.markTriggered();
+            faultControlFile.markTriggered();
             throw new DiskFullException("No space left on device");
         }
         if (kind == FaultKind.READ_ONLY) {
-            fault.markTriggered();
+            faultControlFile.markTriggered();
             throw new IOException("Read-only file system");
         }
     }
@@ -74,7 +74,7 @@ final class FaultyDisk extends ForwardingDisk {
 
     /** Precedes operations that need no new space. Throws for a read-only disk, but not for a full one. */
     private void beforeTruncate() throws IOException {
-        if (fault.readActiveFault().kind() == FaultKind.READ_ONLY) {
+        if (faultControlFile.readActiveFault().kind() == FaultKind.READ_ONLY) {
             beforeWrite();
         }
     }
@@ -93,8 +93,8 @@ final class FaultyDisk extends ForwardingDisk {
 
     @Override
     public long usableBytes(Path directory) throws IOException {
-        if (fault.readActiveFault().kind() == FaultKind.FULL) {
-            fault.markTriggered();
+        if (faultControlFile.readActiveFault().kind() == FaultKind.FULL) {
+            faultControlFile.markTriggered();
             return 0;
         }
         return super.usableBytes(directory);

@@ -151,7 +151,7 @@ final class PowerLossDisk extends ForwardingDisk {
                 unsynced.writes.add(write);
                 unsynced.bufferedBytes += size;
                 if (unsynced.bufferedBytes > BUFFERED_BYTES_MAX) {
-                    writeBack();
+                    persistUnsyncedWrites();
                 } else if (size > 0 && random.nextInt(4) == 0) {
                     persistWrite(write, 1 + random.nextInt(size));
                 }
@@ -162,7 +162,7 @@ final class PowerLossDisk extends ForwardingDisk {
             super.write(new ByteBuffer[] {ByteBuffer.wrap(write.bytes, 0, size)}, 1, write.position);
         }
 
-        private void writeBack() throws IOException {
+        private void persistUnsyncedWrites() throws IOException {
             for (Write write : unsynced.writes) {
                 persistWrite(write, write.bytes.length);
             }
@@ -173,7 +173,7 @@ final class PowerLossDisk extends ForwardingDisk {
         @Override
         public void force() throws IOException {
             synchronized (unsynced) {
-                writeBack();
+                persistUnsyncedWrites();
             }
             super.force();
         }
@@ -181,7 +181,7 @@ final class PowerLossDisk extends ForwardingDisk {
         @Override
         public void truncate(long sizeBytes) throws IOException {
             synchronized (unsynced) {
-                writeBack();
+                persistUnsyncedWrites();
                 super.truncate(sizeBytes);
             }
         }

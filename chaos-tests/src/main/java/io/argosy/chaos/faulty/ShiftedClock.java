@@ -10,12 +10,12 @@ final class ShiftedClock implements InstantSource {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final FaultControlFile fault;
+    private final FaultControlFile faultControlFile;
     private long lastPollNanos = System.nanoTime() - POLL_NANOS;
     private long shiftMillis;
 
-    ShiftedClock(FaultControlFile fault) {
-        this.fault = fault;
+    ShiftedClock(FaultControlFile faultControlFile) {
+        this.faultControlFile = faultControlFile;
     }
 
     @Override
@@ -27,10 +27,10 @@ final class ShiftedClock implements InstantSource {
         long now = System.nanoTime();
         if (now - lastPollNanos >= POLL_NANOS) {
             lastPollNanos = now;
-            FaultControlFile.ActiveFault state = fault.readActiveFault();
+            FaultControlFile.ActiveFault state = faultControlFile.readActiveFault();
             shiftMillis = state.kind() == FaultKind.CLOCK ? state.delayOrShiftMillis() : 0;
             if (shiftMillis != 0) {
-                fault.markTriggered();
+                faultControlFile.markTriggered();
             }
         }
         return shiftMillis;

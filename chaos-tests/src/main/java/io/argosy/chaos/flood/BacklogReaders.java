@@ -38,14 +38,14 @@ import org.apache.rocketmq.client.apis.message.MessageView;
  * consumer of the RocketMQ gRPC client, and an orderly push consumer of the RocketMQ remoting client. Each client has
  * its own consumer group for each topic.
  *
- * @param home the source checkout
+ * @param argosyHome the source checkout
  */
-record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker checker) {
+record BacklogReaders(ProcessCluster cluster, Path argosyHome, FloodHistoryChecker checker) {
 
     private static final List<String> TOPICS = List.of(FloodWorkload.QUIET_TOPIC, FloodWorkload.RESERVED_SPACE_TOPIC);
 
     /** A consumer gives up when it has received no new message for this long. */
-    private static final Duration IDLE_MAX = Duration.ofSeconds(45);
+    private static final Duration IDLE_TIME_MAX = Duration.ofSeconds(45);
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
@@ -88,7 +88,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
     /** Returns a condition that holds while messages are missing and the consumer groups are making progress. */
     private BooleanSupplier keepReadingCondition(List<Subscription> subscriptions) {
         return new BooleanSupplier() {
-            private int lastMissingCount = Integer.MAX_VALUE;
+            private int lastMissingMessageCount = Integer.MAX_VALUE;
             private long lastProgressNanos;
 
             @Override
@@ -97,11 +97,11 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                         .mapToInt(
                                 subscription -> checker.missingIds(subscription).size())
                         .sum();
-                if (missing < lastMissingCount) {
-                    lastMissingCount = missing;
+                if (missing < lastMissingMessageCount) {
+                    lastMissingMessageCount = missing;
                     lastProgressNanos = System.nanoTime();
                 }
-                return missing > 0 && System.nanoTime() - lastProgressNanos < IDLE_MAX.toNanos();
+                return missing > 0 && System.nanoTime() - lastProgressNanos < IDLE_TIME_MAX.toNanos();
             }
         };
     }
@@ -153,7 +153,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
 
     private void readWithRemoting(List<Subscription> subscriptions) throws Exception {
         Path directory = cluster.directory().toAbsolutePath();
-        Process process = RemotingProgramCommand.of(home, directory, cluster.endpoints())
+        Process process = RemotingProgramCommand.processBuilder(argosyHome, directory, cluster.endpoints())
                 .redirectError(
                         Redirect.appendTo(directory.resolve("logs/remoting.log").toFile()))
                 .start();
@@ -171,7 +171,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                 // Closing a consumer commits its offsets. The program exits at the end of its input.
                 commands.write("close\n");
             }
-            output.get(IDLE_MAX.toSeconds(), TimeUnit.SECONDS);
+            output.get(IDLE_TIME_MAX.toSeconds(), TimeUnit.SECONDS);
         } finally {
             process.destroyForcibly();
         }

@@ -59,8 +59,8 @@ public final class FloodRun implements Callable<Integer> {
     /** Failures other than those that the checker detects. */
     private final List<String> problems = new ArrayList<>();
 
-    private int kills;
-    private long floodMessages;
+    private int leaderKillCount;
+    private long floodMessageCount;
 
     @Mixin
     private TestClusterOptions clusterOptions = new TestClusterOptions();
@@ -148,7 +148,7 @@ public final class FloodRun implements Callable<Integer> {
             load.start(options.rate());
             injectFaults(cluster, load, random);
             load.finish();
-            floodMessages = load.floodMessages();
+            floodMessageCount = load.floodMessageCount();
             print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.logFillRatio()));
             checkMessagesSavedFromRetention(cluster);
 
@@ -163,30 +163,30 @@ public final class FloodRun implements Callable<Integer> {
     /** The first trim happens at 0.75 fills, so every kill can interrupt the saving of messages. */
     private void injectFaults(ProcessCluster cluster, FloodWorkload load, SplittableRandom random) {
         long endMillis = System.currentTimeMillis() + 1_000L * options.seconds();
-        load.awaitLogFills(0.7 + random.nextDouble(0.5));
+        load.awaitLogFilledTimes(0.7 + random.nextDouble(0.5));
         killLeader(cluster, load);
 
-        load.awaitLogFills(2 + random.nextDouble(0.5));
+        load.awaitLogFilledTimes(2 + random.nextDouble(0.5));
         int leader = cluster.awaitReadyLeader(members);
         int follower = members.stream().filter(id -> id != leader).toList().get(random.nextInt(2));
         cluster.kill(follower);
-        cluster.replace(follower, NEW_REPLICA);
+        cluster.replaceReplica(follower, NEW_REPLICA);
         members.remove(Integer.valueOf(follower));
         members.add(NEW_REPLICA);
         print("replaced replica " + follower + " with replica " + NEW_REPLICA);
         require(cluster.readLog(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
 
         do {
-            load.awaitLogFills(load.logFillRatio() + 0.2 + random.nextDouble(0.5));
+            load.awaitLogFilledTimes(load.logFillRatio() + 0.2 + random.nextDouble(0.5));
             killLeader(cluster, load);
-        } while (load.logFillRatio() < FloodWorkload.LOG_FILL_COUNT - 1 || System.currentTimeMillis() < endMillis);
-        load.awaitLogFills(FloodWorkload.LOG_FILL_COUNT);
+        } while (load.logFillRatio() < FloodWorkload.TIMES_TO_FILL_LOG - 1 || System.currentTimeMillis() < endMillis);
+        load.awaitLogFilledTimes(FloodWorkload.TIMES_TO_FILL_LOG);
     }
 
     private void killLeader(ProcessCluster cluster, FloodWorkload load) {
         int leader = cluster.awaitReadyLeader(members);
         cluster.kill(leader);
-        kills++;
+        leaderKillCount++;
         print(String.format(
                 Locale.ROOT, "killed the leader, replica %d, after %.1f fills", leader, load.logFillRatio()));
         cluster.restart(leader);
@@ -266,7 +266,7 @@ public final class FloodRun implements Callable<Integer> {
         out.printf(
                 Locale.ROOT,
                 "%n%,d messages of the flood and %,d quiet messages acknowledged, %,d redeliveries; violations: %s%n",
-                floodMessages,
+                floodMessageCount,
                 checker.acknowledgedCount(),
                 checker.redeliveries(),
                 violations.isEmpty() ? "none" : violations);
@@ -275,12 +275,12 @@ public final class FloodRun implements Callable<Integer> {
         boolean passed = violations.isEmpty() && problems.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
 
-        long stored = floodMessages + checker.acknowledgedCount();
+        long stored = floodMessageCount + checker.acknowledgedCount();
         ObjectMapper mapper = new ObjectMapper();
         ObjectNode result = mapper.createObjectNode().put("scenario", SCENARIO).put("seed", options.seed());
-        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", kills);
+        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", leaderKillCount);
         result.putPOJO("anomalies", violations);
-        result.putObject("faults").put("KILL", kills).put("MEMBERS", 1);
+        result.putObject("faults").put("KILL", leaderKillCount).put("MEMBERS", 1);
         ObjectNode totals = result.putObject("totals").put("sent", stored).put("stored", stored);
         totals.put("again", checker.redeliveries()).put("unknown", 0);
         mapper.writerWithDefaultPrettyPrinter()

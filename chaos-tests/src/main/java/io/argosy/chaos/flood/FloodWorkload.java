@@ -31,7 +31,7 @@ final class FloodWorkload implements AutoCloseable {
     static final String RESERVED_SPACE_TOPIC = "ledger";
 
     static final int QUEUES = 4;
-    static final int LOG_FILL_COUNT = 5;
+    static final int TIMES_TO_FILL_LOG = 5;
     static final long LOG_BYTES = 64 << 20;
     static final long RESERVED_SPACE_BYTES = 2 << 20;
 
@@ -42,7 +42,7 @@ final class FloodWorkload implements AutoCloseable {
      */
     private static final int QUIET_TOPIC_SEND_ROUNDS = 300;
 
-    private static final int QUIET_BURST_MAX = 9;
+    private static final int QUIET_TOPIC_BURST_MESSAGES_MAX = 9;
     private static final int QUIET_TOPIC_BODY_BYTES = 1 << 10;
     private static final int RESERVED_TOPIC_BODY_BYTES = 10 << 10;
     private static final int FLOOD_BODY_BYTES = 32 << 10;
@@ -53,7 +53,7 @@ final class FloodWorkload implements AutoCloseable {
     private final Producer producer;
     private final RetryingSender reservedTopicSender;
     private final AtomicLong messageIdCounter = new AtomicLong();
-    private final AtomicLong floodMessages = new AtomicLong();
+    private final AtomicLong floodMessageCount = new AtomicLong();
     private CompletableFuture<Void> floodTask = CompletableFuture.completedFuture(null);
     private CompletableFuture<Void> quietTopicSendTask = CompletableFuture.completedFuture(null);
     private volatile boolean stopping;
@@ -77,7 +77,7 @@ final class FloodWorkload implements AutoCloseable {
 
     /** @param rate the maximum number of flood messages per second */
     void start(int rate) {
-        floodTask = runInThread("flood", () -> flood(rate));
+        floodTask = runInThread("flood", () -> sendFloodMessages(rate));
         quietTopicSendTask = runInThread("quiet", this::sendToQuietTopic);
     }
 
@@ -87,21 +87,21 @@ final class FloodWorkload implements AutoCloseable {
 
     /** Returns the acknowledged bytes of the flood as a multiple of the log limit. */
     double logFillRatio() {
-        return (double) floodMessages.get() * FLOOD_BODY_BYTES / LOG_BYTES;
+        return (double) floodMessageCount.get() * FLOOD_BODY_BYTES / LOG_BYTES;
     }
 
-    long floodMessages() {
-        return floodMessages.get();
+    long floodMessageCount() {
+        return floodMessageCount.get();
     }
 
     /** Waits until the flood has filled the log so many times. Throws if a sender has failed or the flood stalls. */
-    void awaitLogFills(double wanted) {
+    void awaitLogFilledTimes(double wanted) {
         while (logFillRatio() < wanted) {
-            long before = floodMessages.get();
+            long before = floodMessageCount.get();
             PollingWaiter.await("a message of the flood is accepted", () -> {
                 floodTask.getNow(null);
                 quietTopicSendTask.getNow(null);
-                return floodMessages.get() > before;
+                return floodMessageCount.get() > before;
             });
         }
     }
@@ -113,13 +113,13 @@ final class FloodWorkload implements AutoCloseable {
         floodTask.join();
     }
 
-    private void flood(int rate) {
+    private void sendFloodMessages(int rate) {
         try (RetryingSender sender = new RetryingSender(cluster, checker, FLOOD_TOPIC)) {
             while (!stopping) {
                 long nextNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) / rate;
                 long id = messageIdCounter.incrementAndGet();
                 if (sender.send(id, (int) (id % QUEUES), FLOOD_BODY_BYTES).isPresent()) {
-                    floodMessages.incrementAndGet();
+                    floodMessageCount.incrementAndGet();
                 }
                 PollingWaiter.pause(TimeUnit.NANOSECONDS.toMillis(nextNanos - System.nanoTime()));
             }
@@ -128,12 +128,12 @@ final class FloodWorkload implements AutoCloseable {
 
     private void sendToQuietTopic() {
         for (int round = 0; round < QUIET_TOPIC_SEND_ROUNDS; round++) {
-            double dueAtFills = (double) LOG_FILL_COUNT * round / QUIET_TOPIC_SEND_ROUNDS;
+            double dueAtFills = (double) TIMES_TO_FILL_LOG * round / QUIET_TOPIC_SEND_ROUNDS;
             PollingWaiter.await("the flood continues", () -> stopping || logFillRatio() >= dueAtFills);
             if (stopping) {
                 return;
             }
-            sendBurst(1 + random.nextInt(QUIET_BURST_MAX));
+            sendBurst(1 + random.nextInt(QUIET_TOPIC_BURST_MESSAGES_MAX));
             sendToReservedSpaceTopic(random.nextInt(QUEUES));
         }
     }

@@ -21,7 +21,7 @@ final class BrokerGroupHistoryChecker {
      * The time after the test kills a broker group during which duplicate messages are tolerated. A send that was in
      * flight may be stored by the killed broker group and, after a retry, also by the surviving broker group.
      */
-    static final long IN_FLIGHT_MILLIS = 10_000;
+    static final long DUPLICATE_GRACE_AFTER_KILL_MILLIS = 10_000;
 
     /**
      * How long clients may keep sending to a broker group after an operator starts to drain it for removal. This is the
@@ -46,7 +46,7 @@ final class BrokerGroupHistoryChecker {
 
         long dueMillis;
         boolean rolledBack;
-        boolean fromWorkload;
+        boolean sentByWorkload;
         final Set<ConsumerType> readers = EnumSet.noneOf(ConsumerType.class);
         long readMillis;
 
@@ -64,7 +64,7 @@ final class BrokerGroupHistoryChecker {
         long lastAckMillis;
 
         /** The longest gap between two acknowledgements while a broker group was down. */
-        long longestGapMillis;
+        long longestAckGapMillis;
     }
 
     /**
@@ -90,11 +90,11 @@ final class BrokerGroupHistoryChecker {
     private final Map<String, MessageRecord> records = new HashMap<>();
     private final Map<String, SenderStats> senders = new TreeMap<>();
     private final List<String> violationExamples = new ArrayList<>();
-    private long killMillis = Long.MAX_VALUE;
-    private long groupDownMillis;
-    private long groupUpMillis = Long.MAX_VALUE;
+    private long killStartedAtMillis = Long.MAX_VALUE;
+    private long groupDownAtMillis;
+    private long groupUpAtMillis = Long.MAX_VALUE;
     private String drainedGroup = "";
-    private long drainedMillis;
+    private long drainedAtMillis;
 
     BrokerGroupHistoryChecker(Set<ConsumerType> workloadConsumerTypes, long ackGapMillisMax) {
         this.workloadConsumerTypes = Set.copyOf(workloadConsumerTypes);
@@ -108,16 +108,16 @@ final class BrokerGroupHistoryChecker {
     /** Records an acknowledged message of the continuous load, which every consumer group must receive. */
     synchronized void onSendAcked(String sender, String body, long nowMillis) {
         SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
-        if (nowMillis >= killMillis && by.lastAckMillis < groupUpMillis && by.ackCount > 0) {
-            by.longestGapMillis = Math.max(by.longestGapMillis, nowMillis - by.lastAckMillis);
+        if (nowMillis >= killStartedAtMillis && by.lastAckMillis < groupUpAtMillis && by.ackCount > 0) {
+            by.longestAckGapMillis = Math.max(by.longestAckGapMillis, nowMillis - by.lastAckMillis);
         }
         by.ackCount++;
         by.lastAckMillis = nowMillis;
         recordOf(body).ackedMillis = nowMillis;
-        recordOf(body).fromWorkload = true;
+        recordOf(body).sentByWorkload = true;
     }
 
-    synchronized void failed(String sender, String reason) {
+    synchronized void onSendFailed(String sender, String reason) {
         senders.computeIfAbsent(sender, first -> new SenderStats()).failedSends++;
         addViolationExample("a send of " + sender + " failed: " + reason);
     }
@@ -157,24 +157,24 @@ final class BrokerGroupHistoryChecker {
     }
 
     synchronized void onKillStarted(long nowMillis) {
-        killMillis = nowMillis;
+        killStartedAtMillis = nowMillis;
     }
 
     synchronized void onGroupDown(long nowMillis) {
-        groupDownMillis = nowMillis;
+        groupDownAtMillis = nowMillis;
     }
 
     synchronized void onGroupUp(long nowMillis) {
-        groupUpMillis = nowMillis;
+        groupUpAtMillis = nowMillis;
     }
 
     synchronized void onGroupDrained(String brokerGroup, long nowMillis) {
         drainedGroup = brokerGroup;
-        drainedMillis = nowMillis;
+        drainedAtMillis = nowMillis;
     }
 
     /** Returns whether at least {@code count} senders have received an acknowledgement since the given time. */
-    synchronized boolean sendersAckedSince(int count, long sinceMillis) {
+    synchronized boolean enoughSendersAckedSince(int count, long sinceMillis) {
         return senders.values().stream()
                         .filter(sender -> sender.ackCount > 0 && sender.lastAckMillis >= sinceMillis)
                         .count()
@@ -189,7 +189,7 @@ final class BrokerGroupHistoryChecker {
     private boolean isMissing(MessageRecord message) {
         return message.ackedMillis > 0
                 && !message.readers.containsAll(
-                        message.fromWorkload ? workloadConsumerTypes : Set.of(ConsumerType.OWN));
+                        message.sentByWorkload ? workloadConsumerTypes : Set.of(ConsumerType.OWN));
     }
 
     /** Returns the statistics by sender name. Call this only after the senders have stopped. */
@@ -215,10 +215,10 @@ final class BrokerGroupHistoryChecker {
                         + message.firstLocation + " and " + message.secondLocation);
             }
             duplicates += message.secondLocation == null ? 0 : 1;
-            if (message.fromWorkload
+            if (message.sentByWorkload
                     && message.firstLocation != null
                     && message.firstLocation.brokerGroup.equals(drainedGroup)
-                    && message.ackedMillis > drainedMillis + STALE_ROUTE_MILLIS) {
+                    && message.ackedMillis > drainedAtMillis + STALE_ROUTE_MILLIS) {
                 late++;
                 addViolationExample(entry.getKey() + " was stored in " + drainedGroup + " long after its drain began");
             }
@@ -228,7 +228,7 @@ final class BrokerGroupHistoryChecker {
                 .sum();
         long stalled = 0;
         for (Map.Entry<String, SenderStats> entry : senders.entrySet()) {
-            long gapMillis = entry.getValue().longestGapMillis;
+            long gapMillis = entry.getValue().longestAckGapMillis;
             if (gapMillis > ackGapMillisMax) {
                 stalled++;
                 addViolationExample(
@@ -260,8 +260,8 @@ final class BrokerGroupHistoryChecker {
     private boolean wasRetriedOnKill(MessageRecord message, StoredLocation one, StoredLocation other) {
         return one.id.equals(other.id)
                 && !one.brokerGroup.equals(other.brokerGroup)
-                && message.ackedMillis >= killMillis
-                && message.ackedMillis <= groupDownMillis + IN_FLIGHT_MILLIS;
+                && message.ackedMillis >= killStartedAtMillis
+                && message.ackedMillis <= groupDownAtMillis + DUPLICATE_GRACE_AFTER_KILL_MILLIS;
     }
 
     private void addViolationExample(String text) {

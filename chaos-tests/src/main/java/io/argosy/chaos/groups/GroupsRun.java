@@ -140,7 +140,7 @@ public final class GroupsRun implements Callable<Integer> {
                 load.startRemotingClients(clusterOptions.home());
             }
             if (NodeJsScriptRunner.canRun(clusterOptions.home())) {
-                load.node(clusterOptions.home());
+                load.startNodeJsSender(clusterOptions.home());
             } else {
                 print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
             }
@@ -171,7 +171,7 @@ public final class GroupsRun implements Callable<Integer> {
 
     private static void awaitSends(BrokerGroupHistoryChecker checker, MixedClientWorkload load) {
         long now = System.currentTimeMillis();
-        PollingWaiter.await("each client sends", () -> checker.sendersAckedSince(load.senders(), now));
+        PollingWaiter.await("each client sends", () -> checker.enoughSendersAckedSince(load.senders(), now));
     }
 
     /**
@@ -277,7 +277,7 @@ public final class GroupsRun implements Callable<Integer> {
             if (failure == null) {
                 checker.onBacklogMessage(body, dueMillis, System.currentTimeMillis());
             } else {
-                checker.failed(BACKLOG_TOPIC, failure.toString());
+                checker.onSendFailed(BACKLOG_TOPIC, failure.toString());
             }
         });
     }
@@ -308,7 +308,7 @@ public final class GroupsRun implements Callable<Integer> {
                         name,
                         sender.ackCount,
                         sender.failedSends,
-                        sender.longestGapMillis));
+                        sender.longestAckGapMillis));
         out.printf(
                 Locale.ROOT,
                 "%nstored twice: %d; stored in the drained group too late: %d; violated guarantees: %s%n",

@@ -40,7 +40,7 @@ final class MixedClientWorkload implements AutoCloseable {
     private final BrokerGroupHistoryChecker checker;
     private final String endpoints;
     private final Path directory;
-    private final long pauseMillis;
+    private final long sendIntervalMillis;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final List<Thread> senders = new ArrayList<>();
     private final List<ClientProcess> clientProcesses = new ArrayList<>();
@@ -50,17 +50,17 @@ final class MixedClientWorkload implements AutoCloseable {
     /** A client in a child process, which reads commands and reports events, one per line. */
     private static final class ClientProcess {
         private final Process process;
-        private final Writer commands;
+        private final Writer commandWriter;
         private volatile boolean stopped;
 
         ClientProcess(Process process) {
             this.process = process;
-            this.commands = process.outputWriter(UTF_8);
+            this.commandWriter = process.outputWriter(UTF_8);
         }
 
         void sendCommand(String... words) throws IOException {
-            commands.write(String.join("\t", words) + "\n");
-            commands.flush();
+            commandWriter.write(String.join("\t", words) + "\n");
+            commandWriter.flush();
         }
     }
 
@@ -69,7 +69,7 @@ final class MixedClientWorkload implements AutoCloseable {
         this.checker = checker;
         this.endpoints = endpoints;
         this.directory = directory;
-        this.pauseMillis = Math.max(1, 1000 / rate);
+        this.sendIntervalMillis = Math.max(1, 1000 / rate);
     }
 
     int senders() {
@@ -124,11 +124,11 @@ final class MixedClientWorkload implements AutoCloseable {
                             if (failure == null) {
                                 checker.onSendAcked(name, body, System.currentTimeMillis());
                             } else {
-                                checker.failed(name, failure.toString());
+                                checker.onSendFailed(name, failure.toString());
                             }
                             room.release();
                         });
-                        PollingWaiter.pause(pauseMillis);
+                        PollingWaiter.pause(sendIntervalMillis);
                     }
                     room.acquireUninterruptibly(IN_FLIGHT_MAX);
                 },
@@ -138,10 +138,11 @@ final class MixedClientWorkload implements AutoCloseable {
         senders.add(thread);
     }
 
-    void node(Path home) throws IOException {
+    void startNodeJsSender(Path home) throws IOException {
         nodeJsClient = Optional.of(start(
                 "node",
-                NodeJsScriptRunner.install(home).command(directory, "send.js", endpoints, TOPIC, "" + pauseMillis)));
+                NodeJsScriptRunner.install(home)
+                        .command(directory, "send.js", endpoints, TOPIC, "" + sendIntervalMillis)));
     }
 
     /**
@@ -155,13 +156,14 @@ final class MixedClientWorkload implements AutoCloseable {
             PollingWaiter.await("the Node.js client stops sending", () -> old.stopped);
             old.process.destroyForcibly();
             clientProcesses.remove(old);
-            node(home);
+            startNodeJsSender(home);
         }
     }
 
     void startRemotingClients(Path home) throws IOException {
-        ClientProcess program =
-                start("classic", RemotingProgramCommand.of(home, directory, endpoints, "-Dpause=" + pauseMillis));
+        ClientProcess program = start(
+                "classic",
+                RemotingProgramCommand.processBuilder(home, directory, endpoints, "-Dpause=" + sendIntervalMillis));
         program.sendCommand("consume", "classic", TOPIC);
         program.sendCommand("load", "plain", "senders", TOPIC);
     }
@@ -183,7 +185,7 @@ final class MixedClientWorkload implements AutoCloseable {
                 String[] words = line.split("\t", -1);
                 switch (words[0]) {
                     case "> acked" -> checker.onSendAcked(name, words[2], System.currentTimeMillis());
-                    case "> refused", "> failed" -> checker.failed(name, line);
+                    case "> refused", "> failed" -> checker.onSendFailed(name, line);
                     case "> got" -> checker.onConsumed(ConsumerType.CLASSIC, words[2]);
                     case "> stopped" -> program.stopped = true;
                     default -> {} // Ignore output from the client library.
@@ -191,7 +193,7 @@ final class MixedClientWorkload implements AutoCloseable {
             }
         } catch (IOException e) {
             if (!program.stopped) {
-                checker.failed(name, "its output cannot be read: " + e);
+                checker.onSendFailed(name, "its output cannot be read: " + e);
             }
         }
     }

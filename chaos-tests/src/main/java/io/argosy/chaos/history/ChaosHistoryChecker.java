@@ -26,7 +26,7 @@ public final class ChaosHistoryChecker {
     private static final class QueueScan {
         private long nextOffset = -1;
         /** The latest time at which a producer started to send any of the messages read from this queue so far. */
-        private int latestSendStart;
+        private int latestSendStartMillis;
         /**
          * The highest message ID read from this queue so far, used to detect reordering. FIFO messages are tracked per
          * message group (ordering key), and other ordered messages per producer.
@@ -49,9 +49,9 @@ public final class ChaosHistoryChecker {
     /** The offset that each pull consumer should receive next, keyed first by consumer and then by queue. */
     private final Map<Long, Map<Integer, Long>> nextPullOffsets = new HashMap<>();
 
-    private final List<OffsetJump> jumps = new ArrayList<>();
-    private final OffsetCommitChecker commits = new OffsetCommitChecker();
-    private final RetentionTrimTracker trims = new RetentionTrimTracker();
+    private final List<OffsetJump> offsetJumps = new ArrayList<>();
+    private final OffsetCommitChecker offsetCommitChecker = new OffsetCommitChecker();
+    private final RetentionTrimTracker trimTracker = new RetentionTrimTracker();
     /** The queue in which each FIFO message group was first found. All messages of the group must be in that queue. */
     private final Map<Long, Integer> queueByMessageGroup = new HashMap<>();
     /** The number of messages that each consumer group has acknowledged. */
@@ -88,11 +88,11 @@ public final class ChaosHistoryChecker {
     }
 
     private int toHistoryTableMillis(long nanos) {
-        return (int) millisSinceRunStart(nanos) + MessageHistoryTable.START_MILLIS;
+        return (int) millisSinceRunStart(nanos) + MessageHistoryTable.RUN_START_MILLIS;
     }
 
     private int relativeMillis(long millis) {
-        return (int) (millis - baseMillis) + MessageHistoryTable.START_MILLIS;
+        return (int) (millis - baseMillis) + MessageHistoryTable.RUN_START_MILLIS;
     }
 
     /** Records a failure of a leader, connection or client. Messages delivered during it may be redelivered. */
@@ -111,7 +111,7 @@ public final class ChaosHistoryChecker {
 
     /** Records a period in which a client process was suspended. */
     public synchronized void onClientPaused(long client, long fromNanos, long toNanos) {
-        fifoChecker.onPaused(client, fromNanos - baseNanos, toNanos - baseNanos);
+        fifoChecker.onClientPaused(client, fromNanos - baseNanos, toNanos - baseNanos);
     }
 
     /** Records that consumers are shutting down, so their messages may be redelivered to others. */
@@ -121,7 +121,7 @@ public final class ChaosHistoryChecker {
 
     /** Records that retention has deleted a queue's messages before the given offset. */
     public synchronized void onTrimmed(int queueKey, long offset) {
-        trims.recordFirstOffset(queueKey, offset);
+        trimTracker.recordFirstOffset(queueKey, offset);
     }
 
     // ---- events
@@ -130,12 +130,13 @@ public final class ChaosHistoryChecker {
         switch (event.kind()) {
             case BEGINS -> nextOffsets(event).put(event.queueKey(), event.offset());
             case POLLED -> onPolled(event);
-            case COMMITTED -> commits.onCommitted(event);
-            case RESUMED -> commits.onResumed(event);
+            case COMMITTED -> offsetCommitChecker.onCommitted(event);
+            case RESUMED -> offsetCommitChecker.onConsumerResumed(event);
             case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + describeLocation(event), -1, 0);
             default -> {
                 if (MessageHistoryTable.isValidId(event.id())) {
-                    onMessageEvent(event, table.block(event.id()), MessageHistoryTable.indexInBlock(event.id()));
+                    onMessageEvent(
+                            event, table.blockContaining(event.id()), MessageHistoryTable.indexInBlock(event.id()));
                 } else {
                     anomalies.add(GuaranteeViolation.PHANTOM, "id " + event.id(), -1, 0);
                 }
@@ -147,7 +148,7 @@ public final class ChaosHistoryChecker {
         switch (event.kind()) {
             case SENT -> {
                 block.kinds[i] = (byte) (event.groupOrMessageKindOrdinal() + 1);
-                block.startTimes[i] = toHistoryTableMillis(event.startNanos());
+                block.sendStartTimes[i] = toHistoryTableMillis(event.startNanos());
                 block.tags[i] = (int) event.offset();
                 if (event.wallClockMillis() != 0) {
                     block.dueTimes[i] = relativeMillis(event.wallClockMillis());
@@ -155,7 +156,7 @@ public final class ChaosHistoryChecker {
             }
             case STORED -> {
                 mergeSendOutcome(block, i, RecordedSendOutcome.STORED);
-                block.endTimes[i] = toHistoryTableMillis(event.endedNanos());
+                block.sendEndTimes[i] = toHistoryTableMillis(event.endedNanos());
                 if (event.queueKey() >= 0) {
                     block.queueKeys[i] = event.queueKey() + 1;
                     block.offsets[i] = (int) event.offset();
@@ -166,7 +167,7 @@ public final class ChaosHistoryChecker {
             case UNSURE -> mergeSendOutcome(block, i, RecordedSendOutcome.UNSURE);
             case ENDING ->
                 block.dueTimes[i] = earliestTime(block.dueTimes[i], toHistoryTableMillis(event.startNanos()));
-            case DELIVERED -> delivered(event, block.deliveriesOf(event.groupOrMessageKindOrdinal()), i);
+            case DELIVERED -> onDelivered(event, block.deliveriesOf(event.groupOrMessageKindOrdinal()), i);
             case ACKNOWLEDGING -> {
                 GroupDeliveries unused = recordAckStart(event, block, i);
                 onProcessingEnded(event);
@@ -179,7 +180,7 @@ public final class ChaosHistoryChecker {
             }
             case FOUND -> onFoundInQueue(event, block, i);
             case LETTER -> {
-                block.deadLetters[i] = increment(block.deadLetters[i]);
+                block.deadLetters[i] = saturatingIncrement(block.deadLetters[i]);
                 deadLetters.add(new DeadLetter(GROUPS[event.groupOrMessageKindOrdinal()], event.id()));
             }
             case NOTHING, BEGINS, POLLED, COMMITTED, RESUMED, BROKEN ->
@@ -209,11 +210,11 @@ public final class ChaosHistoryChecker {
         return known == 0 ? now : Math.min(known, now);
     }
 
-    private static byte increment(byte count) {
+    private static byte saturatingIncrement(byte count) {
         return (byte) Math.min(100, count + 1);
     }
 
-    private void delivered(HistoryEvent event, GroupDeliveries seen, int i) {
+    private void onDelivered(HistoryEvent event, GroupDeliveries seen, int i) {
         if (event.groupOrMessageKindOrdinal() != ChaosConsumerGroup.SEEKING.ordinal()) {
             deliveryCount++;
             redeliveryCount += seen.deliveryCounts[i] > 0 ? 1 : 0;
@@ -222,7 +223,7 @@ public final class ChaosHistoryChecker {
             fifoChecker.onDelivered(
                     event.groupOrMessageKindOrdinal(), event.offset(), event.id(), event.endedNanos() - baseNanos);
         }
-        seen.deliveryCounts[i] = increment(seen.deliveryCounts[i]);
+        seen.deliveryCounts[i] = saturatingIncrement(seen.deliveryCounts[i]);
         if (seen.ackStartTimes[i] != 0
                 && toHistoryTableMillis(event.endedNanos()) > seen.ackStartTimes[i] + ACK_TRANSIT_MILLIS) {
             redeliveryCounts[event.groupOrMessageKindOrdinal()]++;
@@ -252,7 +253,7 @@ public final class ChaosHistoryChecker {
         if (next == null || event.offset() < next) {
             anomalies.add(GuaranteeViolation.SKIPPED, description, -1, 0);
         } else {
-            jumps.add(new OffsetJump(event.queueKey(), event.offset(), description));
+            offsetJumps.add(new OffsetJump(event.queueKey(), event.offset(), description));
         }
     }
 
@@ -260,7 +261,7 @@ public final class ChaosHistoryChecker {
 
     private void onFoundInQueue(HistoryEvent event, Block block, int i) {
         QueueScan read = queues.computeIfAbsent(event.queueKey(), first -> new QueueScan());
-        long expected = read.nextOffset < 0 ? trims.firstOffset(event.queueKey()) : read.nextOffset;
+        long expected = read.nextOffset < 0 ? trimTracker.firstOffset(event.queueKey()) : read.nextOffset;
         if (event.offset() != expected) {
             reportViolation(
                     GuaranteeViolation.GAP,
@@ -268,9 +269,9 @@ public final class ChaosHistoryChecker {
                     event.id());
         }
         read.nextOffset = event.offset() + 1;
-        trims.onFoundInQueue(event.queueKey(), event.offset(), block, i);
-        block.copyCounts[i] = increment(block.copyCounts[i]);
-        if (block.copyCounts[i] == 2) {
+        trimTracker.onFoundInQueue(event.queueKey(), event.offset(), block, i);
+        block.storedCopyCounts[i] = saturatingIncrement(block.storedCopyCounts[i]);
+        if (block.storedCopyCounts[i] == 2) {
             reportViolation(
                     GuaranteeViolation.TWICE,
                     describeMessage(event.id()) + ", again at " + describeLocation(event),
@@ -295,11 +296,11 @@ public final class ChaosHistoryChecker {
     private void checkQueueOrder(HistoryEvent event, ChaosMessageKind kind, Block block, int i, QueueScan read) {
         long id = event.id();
         if (kind.isEnqueuedImmediately()) {
-            if (block.endTimes[i] != 0 && read.latestSendStart > block.endTimes[i]) {
+            if (block.sendEndTimes[i] != 0 && read.latestSendStartMillis > block.sendEndTimes[i]) {
                 String description = describeMessage(id) + " follows a message that was sent after it was stored";
                 reportViolation(GuaranteeViolation.DISORDER, description, id);
             }
-            read.latestSendStart = Math.max(read.latestSendStart, block.startTimes[i]);
+            read.latestSendStartMillis = Math.max(read.latestSendStartMillis, block.sendStartTimes[i]);
         }
         if (kind == ChaosMessageKind.ORDERED || kind.isFifo()) {
             long key = kind.isFifo() ? table.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
@@ -332,9 +333,9 @@ public final class ChaosHistoryChecker {
      * group, {@code before}, was acknowledged or dead-lettered.
      */
     private void checkFifoOrder(long before, long id, Set<DeadLetter> deadLettered) {
-        Block block = table.block(id);
+        Block block = table.blockContaining(id);
         int i = MessageHistoryTable.indexInBlock(id);
-        Block blockBefore = table.block(before);
+        Block blockBefore = table.blockContaining(before);
         int indexBefore = MessageHistoryTable.indexInBlock(before);
         for (ChaosConsumerGroup group : GROUPS) {
             if (!group.topic().isFifo()
@@ -347,7 +348,8 @@ public final class ChaosHistoryChecker {
             if (done == 0 || got < done) {
                 String description = describeMessage(id) + " was delivered to " + group.groupName() + " while "
                         + describeMessage(before) + " was unacknowledged";
-                anomalies.add(GuaranteeViolation.OVERTAKEN, description, id, got - MessageHistoryTable.START_MILLIS);
+                anomalies.add(
+                        GuaranteeViolation.OVERTAKEN, description, id, got - MessageHistoryTable.RUN_START_MILLIS);
             }
         }
     }
@@ -360,7 +362,7 @@ public final class ChaosHistoryChecker {
             long stored,
             long failed,
             long unknownOutcomes,
-            long unknownButStored,
+            long storedWithUnknownOutcome,
             long deliveryCount,
             long redeliveryCount,
             long messageGroups) {}
@@ -372,12 +374,12 @@ public final class ChaosHistoryChecker {
      * @param whole whether all queues were read to the end; if false, missing messages are not reported
      */
     public synchronized Totals finish(Set<ChaosConsumerGroup> groups, boolean whole) {
-        for (OffsetJump jump : jumps) {
-            if (jump.offset > trims.firstOffset(jump.queueKey)) {
+        for (OffsetJump jump : offsetJumps) {
+            if (jump.offset > trimTracker.firstOffset(jump.queueKey)) {
                 anomalies.add(GuaranteeViolation.SKIPPED, jump.description, -1, 0);
             }
         }
-        commits.check(anomalies, this::millisSinceRunStart);
+        offsetCommitChecker.check(anomalies, this::millisSinceRunStart);
         fifoChecker.check(table, anomalies);
         Set<DeadLetter> deadLettered = Set.copyOf(deadLetters);
         consecutivePairs.forEach(pair -> checkFifoOrder(pair.previousId, pair.id, deadLettered));
@@ -393,7 +395,7 @@ public final class ChaosHistoryChecker {
                 anomalies.add(GuaranteeViolation.AFTER_ACK, description, -1, 0);
             }
         }
-        FinalMessageChecker verdict = new FinalMessageChecker(table, trims, anomalies, groups, whole);
+        FinalMessageChecker verdict = new FinalMessageChecker(table, trimTracker, anomalies, groups, whole);
         return verdict.totals(deliveryCount, redeliveryCount, queueByMessageGroup.size());
     }
 
@@ -403,12 +405,12 @@ public final class ChaosHistoryChecker {
      * retention was deleting the unacknowledged message, which dead-letters it immediately.
      */
     private void checkDeadLetter(DeadLetter deadLetter) {
-        Block block = table.block(deadLetter.id);
+        Block block = table.blockContaining(deadLetter.id);
         int i = MessageHistoryTable.indexInBlock(deadLetter.id);
         int times = block.deliveryCount(deadLetter.group, i);
         if (block.isSent(i)
                 && block.kind(i) != ChaosMessageKind.STUCK
-                && !trims.mayBeTrimmed(block, i)
+                && !trimTracker.mayBeTrimmed(block, i)
                 && times + 1 < deadLetter.group.deliveryAttemptsMax()) {
             reportViolation(
                     GuaranteeViolation.LETTER_EARLY,
@@ -436,9 +438,9 @@ public final class ChaosHistoryChecker {
                         && block.mustBeDelivered(i)
                         && !block.isUncommitted(i)
                         && group.mustReceive(block.kind(i))
-                        && block.copyCounts[i] == 0
-                        && trims.mayBeTrimmed(block, i)) {
-                    missedSendMillis.add(block.startTimes[i]);
+                        && block.storedCopyCounts[i] == 0
+                        && trimTracker.mayBeTrimmed(block, i)) {
+                    missedSendMillis.add(block.sendStartTimes[i]);
                 }
             }
         });
@@ -454,15 +456,15 @@ public final class ChaosHistoryChecker {
     }
 
     public synchronized boolean wasDelivered(ChaosConsumerGroup group, long id) {
-        return table.block(id).deliveryCount(group, MessageHistoryTable.indexInBlock(id)) > 0;
+        return table.blockContaining(id).deliveryCount(group, MessageHistoryTable.indexInBlock(id)) > 0;
     }
 
     /** Returns the number of messages that the consumer groups have yet to receive, summed over the groups. */
-    public synchronized long outstandingCount(Set<ChaosConsumerGroup> groups) {
+    public synchronized long outstandingMessageCount(Set<ChaosConsumerGroup> groups) {
         long[] count = new long[1];
         table.forEach((first, block) -> {
             for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {
-                if (!block.isSent(i) || !block.mustBeDelivered(i) || trims.mayBeTrimmed(block, i)) {
+                if (!block.isSent(i) || !block.mustBeDelivered(i) || trimTracker.mayBeTrimmed(block, i)) {
                     continue;
                 }
                 for (ChaosConsumerGroup group : groups) {

@@ -39,7 +39,7 @@ public enum ChaosTopic {
     }
 
     /** Returns the key of a temporary topic's only queue. Keys are unique across all topics. */
-    public static int temporaryQueueKey(int number) {
+    public static int temporaryTopicQueueKey(int number) {
         return values().length * QUEUE_KEYS_PER_TOPIC + number;
     }
 }

@@ -39,7 +39,7 @@ final class FifoExclusivityChecker {
     /** A failover shortens the leases of this period to 30 s, unless the client renews them (ADR 27). */
     private static final long UNCONFIRMED_LEASE_WINDOW_NANOS = 90 * SECOND;
 
-    private static final Set<ChaosConsumerGroup> NON_RENEWING_GROUPS =
+    private static final Set<ChaosConsumerGroup> GROUPS_WITHOUT_LEASE_RENEWAL =
             Set.of(ChaosConsumerGroup.OFFICIAL_ORDERED, ChaosConsumerGroup.NODE_ORDERED);
 
     private record Span(long fromNanos, long toNanos) {}
@@ -60,18 +60,18 @@ final class FifoExclusivityChecker {
     }
 
     private final List<ProcessingSpan> processingSpans = new ArrayList<>();
-    private final Map<Delivery, Deque<ProcessingSpan>> openSpans = new HashMap<>();
+    private final Map<Delivery, Deque<ProcessingSpan>> openProcessingSpans = new HashMap<>();
     private final Map<Long, Long> exitNanosByClient = new HashMap<>();
     private final Map<Long, List<Span>> pausesByClient = new HashMap<>();
     private final List<Span> faultPeriods = new ArrayList<>();
-    private final List<Long> electionNanos = new ArrayList<>();
+    private final List<Long> leaderChangeTimesNanos = new ArrayList<>();
     private long consumersStoppingNanos = Long.MAX_VALUE;
 
     void onDelivered(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
         ProcessingSpan work = new ProcessingSpan(copy, nowNanos);
         processingSpans.add(work);
-        openSpans.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
+        openProcessingSpans.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
     }
 
     /**
@@ -80,11 +80,11 @@ final class FifoExclusivityChecker {
      */
     void onProcessingEnded(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
-        Deque<ProcessingSpan> begun = openSpans.get(copy);
+        Deque<ProcessingSpan> begun = openProcessingSpans.get(copy);
         if (begun != null) {
             begun.removeLast().toNanos = nowNanos;
             if (begun.isEmpty()) {
-                openSpans.remove(copy);
+                openProcessingSpans.remove(copy);
             }
         }
     }
@@ -94,7 +94,7 @@ final class FifoExclusivityChecker {
         exitNanosByClient.put(client, nowNanos);
     }
 
-    void onPaused(long client, long fromNanos, long toNanos) {
+    void onClientPaused(long client, long fromNanos, long toNanos) {
         pausesByClient.computeIfAbsent(client, first -> new ArrayList<>()).add(new Span(fromNanos, toNanos));
     }
 
@@ -104,7 +104,7 @@ final class FifoExclusivityChecker {
     }
 
     void onLeaderChanged(long earliestNanos) {
-        electionNanos.add(earliestNanos);
+        leaderChangeTimesNanos.add(earliestNanos);
     }
 
     /** Records that consumers are shutting down. Later deliveries are not checked. */
@@ -129,7 +129,7 @@ final class FifoExclusivityChecker {
         line.sort(Comparator.comparingLong(work -> work.fromNanos));
         List<ProcessingSpan> inWork = new ArrayList<>();
         for (ProcessingSpan next : line) {
-            inWork.removeIf(work -> endNanos(work) <= next.fromNanos || isSuperseded(work, next));
+            inWork.removeIf(work -> endNanos(work) <= next.fromNanos || isSupersededByRedelivery(work, next));
             for (ProcessingSpan work : inWork) {
                 if (!mayRedeliver(work, next.fromNanos)) {
                     anomalies.add(
@@ -151,7 +151,7 @@ final class FifoExclusivityChecker {
      * Returns whether the delivery {@code next} is a permitted redelivery of the same message as the earlier delivery
      * {@code work}. If so, their processing times may overlap without violating FIFO order.
      */
-    private boolean isSuperseded(ProcessingSpan work, ProcessingSpan next) {
+    private boolean isSupersededByRedelivery(ProcessingSpan work, ProcessingSpan next) {
         return work.delivery.id == next.delivery.id && mayRedeliver(work, next.fromNanos);
     }
 
@@ -167,8 +167,8 @@ final class FifoExclusivityChecker {
                         && span.fromNanos < nowNanos);
         boolean wasOnItsWay = faultPeriods.stream()
                 .anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
-        boolean leaseShortened = NON_RENEWING_GROUPS.contains(ChaosConsumerGroup.values()[work.delivery.group])
-                && electionNanos.stream()
+        boolean leaseShortened = GROUPS_WITHOUT_LEASE_RENEWAL.contains(ChaosConsumerGroup.values()[work.delivery.group])
+                && leaderChangeTimesNanos.stream()
                         .anyMatch(election -> election >= work.fromNanos
                                 && election - work.fromNanos <= UNCONFIRMED_LEASE_WINDOW_NANOS
                                 && nowNanos - election >= REDELIVERY_MIN_NANOS);

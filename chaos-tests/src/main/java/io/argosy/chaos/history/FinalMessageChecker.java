@@ -15,13 +15,13 @@ final class FinalMessageChecker {
      * How long all of a producer's sends of one message kind may fail before the checker reports a violation. Shorter
      * periods of failure are normal during outages and client startup.
      */
-    private static final int REJECTION_MILLIS_MAX = 60_000;
+    private static final int CONTINUOUS_SEND_FAILURE_MILLIS_MAX = 60_000;
 
     private static final class SendSummary {
         private final long firstId;
         private int fromMillis = Integer.MAX_VALUE;
         private int toMillis;
-        private boolean stored;
+        private boolean anySendStored;
 
         private SendSummary(long firstId) {
             this.firstId = firstId;
@@ -31,26 +31,26 @@ final class FinalMessageChecker {
     private record ProducerAndKind(long producerId, ChaosMessageKind kind) {}
 
     private final MessageHistoryTable table;
-    private final RetentionTrimTracker trims;
+    private final RetentionTrimTracker trimTracker;
     private final AnomalyCollector anomalies;
     private final Set<ChaosConsumerGroup> groups;
     private final boolean allQueuesRead;
     private final Map<RecordedSendOutcome, Long> outcomeCounts = new EnumMap<>(RecordedSendOutcome.class);
-    private final Map<ProducerAndKind, SendSummary> kinds = new HashMap<>();
+    private final Map<ProducerAndKind, SendSummary> sendSummaries = new HashMap<>();
     private long sentCount;
-    private long unknownButStored;
+    private long storedWithUnknownOutcome;
 
     /**
      * @param allQueuesRead whether the test managed to read every queue to its end; if false, missing messages are not reported
      */
     FinalMessageChecker(
             MessageHistoryTable table,
-            RetentionTrimTracker trims,
+            RetentionTrimTracker trimTracker,
             AnomalyCollector anomalies,
             Set<ChaosConsumerGroup> groups,
             boolean allQueuesRead) {
         this.table = table;
-        this.trims = trims;
+        this.trimTracker = trimTracker;
         this.anomalies = anomalies;
         this.groups = groups;
         this.allQueuesRead = allQueuesRead;
@@ -63,8 +63,8 @@ final class FinalMessageChecker {
                 }
             }
         });
-        kinds.forEach((kind, all) -> {
-            if (!all.stored && all.toMillis - all.fromMillis > REJECTION_MILLIS_MAX) {
+        sendSummaries.forEach((kind, all) -> {
+            if (!all.anySendStored && all.toMillis - all.fromMillis > CONTINUOUS_SEND_FAILURE_MILLIS_MAX) {
                 String description = "producer " + kind.producerId + ", " + kind.kind + " from its";
                 reportViolation(GuaranteeViolation.REFUSED, description, all.firstId);
             }
@@ -79,21 +79,21 @@ final class FinalMessageChecker {
         sentCount++;
         outcomeCounts.merge(outcome, 1L, Long::sum);
         if ((outcome == RecordedSendOutcome.OPEN || outcome == RecordedSendOutcome.UNKNOWN)
-                && block.copyCounts[i] > 0) {
-            unknownButStored++;
+                && block.storedCopyCounts[i] > 0) {
+            storedWithUnknownOutcome++;
         }
-        SendSummary all =
-                kinds.computeIfAbsent(new ProducerAndKind(id >>> 32, block.kind(i)), first -> new SendSummary(id));
-        all.fromMillis = Math.min(all.fromMillis, block.startTimes[i]);
-        all.toMillis = Math.max(all.toMillis, block.startTimes[i]);
+        SendSummary all = sendSummaries.computeIfAbsent(
+                new ProducerAndKind(id >>> 32, block.kind(i)), first -> new SendSummary(id));
+        all.fromMillis = Math.min(all.fromMillis, block.sendStartTimes[i]);
+        all.toMillis = Math.max(all.toMillis, block.sendStartTimes[i]);
         // An acknowledged send counts as successful even if the message was later recalled or rolled back.
-        all.stored |= outcome == RecordedSendOutcome.STORED
+        all.anySendStored |= outcome == RecordedSendOutcome.STORED
                 || outcome == RecordedSendOutcome.UNSURE
-                || block.copyCounts[i] > 0;
+                || block.storedCopyCounts[i] > 0;
     }
 
     private void requireAbsent(long id, Block block, int i) {
-        boolean seen = block.copyCounts[i] > 0 || block.deadLetters[i] > 0;
+        boolean seen = block.storedCopyCounts[i] > 0 || block.deadLetters[i] > 0;
         for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
             seen |= block.deliveryCount(group, i) > 0;
         }
@@ -109,10 +109,10 @@ final class FinalMessageChecker {
             // The transaction was never committed, so the message must not be visible.
             outcome = RecordedSendOutcome.NEVER;
         }
-        boolean missing = allQueuesRead && block.copyCounts[i] == 0 && !trims.mayBeTrimmed(block, i);
+        boolean missing = allQueuesRead && block.storedCopyCounts[i] == 0 && !trimTracker.mayBeTrimmed(block, i);
         if (outcome == RecordedSendOutcome.STORED && missing) {
             reportViolation(GuaranteeViolation.LOST, table.describeMessage(id), id);
-        } else if (outcome == RecordedSendOutcome.NEVER && block.copyCounts[i] > 0) {
+        } else if (outcome == RecordedSendOutcome.NEVER && block.storedCopyCounts[i] > 0) {
             reportViolation(GuaranteeViolation.ABORTED, table.describeMessage(id) + " is stored", id);
         }
         boolean mustBeThere = outcome != RecordedSendOutcome.NEVER && block.mustBeDelivered(i);
@@ -127,7 +127,7 @@ final class FinalMessageChecker {
             } else if (mustBeThere
                     && allQueuesRead
                     && group.mustReceive(kind)
-                    && (block.copyCounts[i] > 0 || missing)) {
+                    && (block.storedCopyCounts[i] > 0 || missing)) {
                 reportViolation(
                         GuaranteeViolation.UNDELIVERED, table.describeMessage(id) + " to " + group.groupName(), id);
             }
@@ -149,20 +149,21 @@ final class FinalMessageChecker {
     private void checkDeadLetters(long id, Block block, int i, boolean missing) {
         if (block.deadLetters[i] > 1) {
             reportViolation(GuaranteeViolation.LETTER_TWICE, table.describeMessage(id), id);
-        } else if (block.deadLetters[i] == 0 && (block.copyCounts[i] > 0 || missing)) {
+        } else if (block.deadLetters[i] == 0 && (block.storedCopyCounts[i] > 0 || missing)) {
             reportViolation(GuaranteeViolation.LETTER_LOST, table.describeMessage(id), id);
         }
     }
 
     /** Checks that this message and the previous one of the same atomic send are both stored or both absent. */
     private void checkAtomicSend(long id, Block block, int i, boolean missing) {
-        Block before = table.block(id - 1);
+        Block before = table.blockContaining(id - 1);
         int at = MessageHistoryTable.indexInBlock(id - 1);
         if (before.kinds[at] != block.kinds[i] || before.tags[at] != block.tags[i]) {
             return;
         }
-        boolean missingBefore = allQueuesRead && before.copyCounts[at] == 0 && !trims.mayBeTrimmed(before, at);
-        if ((missing && before.copyCounts[at] > 0) || (missingBefore && block.copyCounts[i] > 0)) {
+        boolean missingBefore =
+                allQueuesRead && before.storedCopyCounts[at] == 0 && !trimTracker.mayBeTrimmed(before, at);
+        if ((missing && before.storedCopyCounts[at] > 0) || (missingBefore && block.storedCopyCounts[i] > 0)) {
             reportViolation(GuaranteeViolation.TORN, table.describeMessage(id) + " and the one before it", id);
         }
     }
@@ -170,7 +171,7 @@ final class FinalMessageChecker {
     private void check(
             long id, Block block, int i, ChaosConsumerGroup group, RecordedSendOutcome outcome, ChaosMessageKind kind) {
         GroupDeliveries seen = block.deliveriesOf(group.ordinal());
-        long at = (long) seen.firstDeliveryTimes[i] - MessageHistoryTable.START_MILLIS;
+        long at = (long) seen.firstDeliveryTimes[i] - MessageHistoryTable.RUN_START_MILLIS;
         String what = table.describeMessage(id) + " to " + group.groupName();
         if (group == ChaosConsumerGroup.PROCESSING && seen.deliveryCounts[i] > 1) {
             reportViolation(GuaranteeViolation.PROCESSED_TWICE, what, id);
@@ -184,7 +185,7 @@ final class FinalMessageChecker {
             anomalies.add(GuaranteeViolation.EARLY, what + ", " + earlyMillis + " ms", id, at);
         }
         if (seen.ackTimes[i] != 0 && seen.receiveStartTimes[i] > seen.ackTimes[i]) {
-            long receivedAt = (long) seen.receiveStartTimes[i] - MessageHistoryTable.START_MILLIS;
+            long receivedAt = (long) seen.receiveStartTimes[i] - MessageHistoryTable.RUN_START_MILLIS;
             anomalies.add(GuaranteeViolation.AFTER_ACK, what, id, receivedAt);
         }
     }
@@ -197,7 +198,7 @@ final class FinalMessageChecker {
                 outcomeCounts.getOrDefault(RecordedSendOutcome.OPEN, 0L)
                         + outcomeCounts.getOrDefault(RecordedSendOutcome.UNKNOWN, 0L)
                         + outcomeCounts.getOrDefault(RecordedSendOutcome.UNSURE, 0L),
-                unknownButStored,
+                storedWithUnknownOutcome,
                 delivered,
                 again,
                 messageGroups);

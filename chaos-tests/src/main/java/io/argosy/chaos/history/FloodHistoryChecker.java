@@ -85,7 +85,7 @@ public final class FloodHistoryChecker {
      */
     public synchronized void onReceived(
             Subscription subscription, byte[] body, Optional<Position> position, boolean firstAttempt) {
-        OptionalLong parsed = TestMessageBody.id(body);
+        OptionalLong parsed = TestMessageBody.parseId(body);
         if (parsed.isEmpty()) {
             reportViolation(GuaranteeViolation.CORRUPT, "a message to " + subscription.group, -1);
             return;

@@ -110,7 +110,7 @@ public record HistoryEvent(
     }
 
     /** Records that a consumer is about to acknowledge a message. */
-    public static HistoryEvent acknowledging(ChaosConsumerGroup group, long id, long nowNanos) {
+    public static HistoryEvent ackStarted(ChaosConsumerGroup group, long id, long nowNanos) {
         return new HistoryEvent(Kind.ACKNOWLEDGING, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
 
@@ -170,7 +170,7 @@ public record HistoryEvent(
     }
 
     /** Records a received message with a corrupt body. */
-    public static HistoryEvent corrupt(int queueKey, long offset) {
+    public static HistoryEvent corruptMessageReceived(int queueKey, long offset) {
         return new HistoryEvent(Kind.BROKEN, 0, queueKey, -1, offset, 0, 0, 0);
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A compact table of everything recorded about each message. A message takes 32 bytes, plus 21 bytes for each consumer
  * group. The table is allocated in blocks, so that it grows without copying. Times are stored as 32-bit milliseconds,
- * where {@link #START_MILLIS} is the start of the test and 0 means unset.
+ * where {@link #RUN_START_MILLIS} is the start of the test and 0 means unset.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class MessageHistoryTable {
@@ -19,7 +19,7 @@ final class MessageHistoryTable {
     static final int BLOCK_SIZE = 4096;
 
     /** The start of the run. It is well above 0, so that slightly earlier times of other processes stay positive. */
-    static final int START_MILLIS = 1_000_000;
+    static final int RUN_START_MILLIS = 1_000_000;
 
     private static final RecordedSendOutcome[] OUTCOMES = RecordedSendOutcome.values();
     private static final ChaosMessageKind[] KINDS = ChaosMessageKind.values();
@@ -35,12 +35,12 @@ final class MessageHistoryTable {
         final byte[] kinds = new byte[BLOCK_SIZE];
 
         final byte[] outcomes = new byte[BLOCK_SIZE];
-        final byte[] copyCounts = new byte[BLOCK_SIZE];
+        final byte[] storedCopyCounts = new byte[BLOCK_SIZE];
         final byte[] deadLetters = new byte[BLOCK_SIZE];
         final int[] queueKeys = new int[BLOCK_SIZE];
         final int[] offsets = new int[BLOCK_SIZE];
-        final int[] startTimes = new int[BLOCK_SIZE];
-        final int[] endTimes = new int[BLOCK_SIZE];
+        final int[] sendStartTimes = new int[BLOCK_SIZE];
+        final int[] sendEndTimes = new int[BLOCK_SIZE];
         /**
          * The earliest time at which each message may be delivered. For a delayed message, this is its wall-clock
          * delivery time. For a transactional message, it is the time when the commit started.
@@ -68,7 +68,7 @@ final class MessageHistoryTable {
         boolean mustBeDelivered(int index) {
             RecordedSendOutcome outcome = outcome(index);
             return outcome == RecordedSendOutcome.STORED
-                    || (copyCounts[index] > 0 && outcome != RecordedSendOutcome.NEVER);
+                    || (storedCopyCounts[index] > 0 && outcome != RecordedSendOutcome.NEVER);
         }
 
         /** Returns whether the message belongs to a transaction that was never committed. */
@@ -116,7 +116,7 @@ final class MessageHistoryTable {
         return (int) id % BLOCK_SIZE;
     }
 
-    Block block(long id) {
+    Block blockContaining(long id) {
         List<Block> blocks = blocksByProducer.computeIfAbsent((int) (id >>> 32), first -> new ArrayList<>());
         int number = (int) id / BLOCK_SIZE;
         while (blocks.size() <= number) {
@@ -127,19 +127,19 @@ final class MessageHistoryTable {
 
     /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
     long sendStartMillis(long id) {
-        int startTimes = block(id).startTimes[indexInBlock(id)];
-        return startTimes == 0 ? 0 : startTimes - START_MILLIS;
+        int startTimes = blockContaining(id).sendStartTimes[indexInBlock(id)];
+        return startTimes == 0 ? 0 : startTimes - RUN_START_MILLIS;
     }
 
     /** Returns whether the message was sent with a message group. */
     boolean isFifo(long id) {
-        Block block = block(id);
+        Block block = blockContaining(id);
         return block.isSent(indexInBlock(id)) && block.kind(indexInBlock(id)).isFifo();
     }
 
     /** Returns a run-wide unique key for the message group of a FIFO message. */
     long messageGroup(long id) {
-        return id >>> 32 << 32 | block(id).tags[indexInBlock(id)];
+        return id >>> 32 << 32 | blockContaining(id).tags[indexInBlock(id)];
     }
 
     /** Passes each block and the ID of its first message to {@code target}, in producer order. */
@@ -153,7 +153,7 @@ final class MessageHistoryTable {
     }
 
     String describeMessage(long id) {
-        Block block = block(id);
+        Block block = blockContaining(id);
         int i = indexInBlock(id);
         String place =
                 block.queueKeys[i] == 0 ? "" : ", acknowledged at " + (block.queueKeys[i] - 1) + "@" + block.offsets[i];

@@ -30,7 +30,7 @@ final class OffsetCommitChecker {
         historyOf(event).commits.add(new TimedOffset(event.endedNanos(), event.offset()));
     }
 
-    void onResumed(HistoryEvent event) {
+    void onConsumerResumed(HistoryEvent event) {
         historyOf(event).resumeOffsets.add(new TimedOffset(event.startNanos(), event.offset()));
     }
 

@@ -8,12 +8,12 @@ import java.util.Map;
 final class RetentionTrimTracker {
 
     /** The upper bound on the duration of a send. */
-    private static final int SEND_MILLIS_MAX = 300_000;
+    private static final int SEND_DURATION_MILLIS_MAX = 300_000;
 
     /** The first retained offset of each queue that was trimmed. */
     private final Map<Integer, Long> firstOffsets = new HashMap<>();
     /** Retention has deleted no message that was sent after this time. */
-    private int newestTrimmedMillis;
+    private int latestTrimmedSendTimeMillis;
 
     void recordFirstOffset(int place, long offset) {
         if (offset > 0) {
@@ -27,8 +27,10 @@ final class RetentionTrimTracker {
      */
     void onFoundInQueue(int place, long offset, Block block, int i) {
         if (firstOffsets.getOrDefault(place, -1L) == offset) {
-            int there = block.endTimes[i] != 0 ? block.endTimes[i] : block.startTimes[i] + SEND_MILLIS_MAX;
-            newestTrimmedMillis = Math.max(newestTrimmedMillis, there);
+            int there = block.sendEndTimes[i] != 0
+                    ? block.sendEndTimes[i]
+                    : block.sendStartTimes[i] + SEND_DURATION_MILLIS_MAX;
+            latestTrimmedSendTimeMillis = Math.max(latestTrimmedSendTimeMillis, there);
         }
     }
 
@@ -43,7 +45,7 @@ final class RetentionTrimTracker {
             return false;
         }
         return block.queueKeys[i] == 0
-                ? block.startTimes[i] <= newestTrimmedMillis
+                ? block.sendStartTimes[i] <= latestTrimmedSendTimeMillis
                 : block.offsets[i] < firstOffset(block.queueKeys[i] - 1);
     }
 }

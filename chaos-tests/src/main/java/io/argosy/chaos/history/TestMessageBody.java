@@ -23,7 +23,7 @@ public final class TestMessageBody {
     }
 
     /** Returns the ID stored in a body, or empty if the body is corrupt. */
-    public static OptionalLong id(byte[] bytes) {
+    public static OptionalLong parseId(byte[] bytes) {
         ByteBuffer body = ByteBuffer.wrap(bytes);
         return bytes.length >= HEADER_BYTES && body.getInt(8) == checksum(bytes)
                 ? OptionalLong.of(body.getLong(0))
@@ -34,7 +34,7 @@ public final class TestMessageBody {
      * Returns whether the message's transaction commits (70 % do). The result depends only on the ID, so every producer
      * responds to a transaction status check the same way.
      */
-    public static boolean shouldCommit(long id) {
+    public static boolean shouldCommitTransaction(long id) {
         return Math.floorMod(id * 2654435761L, 10) < 7;
     }
 

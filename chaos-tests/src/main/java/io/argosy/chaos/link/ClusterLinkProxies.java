@@ -28,23 +28,23 @@ public final class ClusterLinkProxies implements AutoCloseable {
     private record DirectedLink(int from, int to) {}
 
     private final Path linksFile;
-    private final IntUnaryOperator clientPort;
+    private final IntUnaryOperator clientPortOfReplica;
     private final Map<DirectedLink, FaultProxy> peerProxies =
             new TreeMap<>(Comparator.comparingInt(DirectedLink::from).thenComparingInt(DirectedLink::to));
     private final Map<Integer, FaultProxy> clientProxies = new TreeMap<>();
 
     /**
      * @param linksFile the file from which {@code cluster.sh} reads the proxy ports
-     * @param clientPort maps a replica ID, starting at 1, to its client port; the peer port is one higher
+     * @param clientPortOfReplica maps a replica ID, starting at 1, to its client port; the peer port is one higher
      */
-    public ClusterLinkProxies(int replicas, Path linksFile, IntUnaryOperator clientPort) {
+    public ClusterLinkProxies(int replicas, Path linksFile, IntUnaryOperator clientPortOfReplica) {
         this.linksFile = linksFile;
-        this.clientPort = clientPort;
+        this.clientPortOfReplica = clientPortOfReplica;
         for (int to = 1; to <= replicas; to++) {
-            clientProxies.put(to, new FaultProxy(clientPort.applyAsInt(to)));
+            clientProxies.put(to, new FaultProxy(clientPortOfReplica.applyAsInt(to)));
             for (int from = 1; from <= replicas; from++) {
                 if (from != to) {
-                    peerProxies.put(new DirectedLink(from, to), new FaultProxy(clientPort.applyAsInt(to) + 1));
+                    peerProxies.put(new DirectedLink(from, to), new FaultProxy(clientPortOfReplica.applyAsInt(to) + 1));
                 }
             }
         }
@@ -54,11 +54,13 @@ public final class ClusterLinkProxies implements AutoCloseable {
     /** Creates the proxies for a new replica. Call this before starting the replica. */
     public void add(int replica) {
         for (int other : clientProxies.keySet()) {
-            peerProxies.put(new DirectedLink(replica, other), new FaultProxy(clientPort.applyAsInt(other) + 1));
+            peerProxies.put(
+                    new DirectedLink(replica, other), new FaultProxy(clientPortOfReplica.applyAsInt(other) + 1));
         }
-        clientProxies.put(replica, new FaultProxy(clientPort.applyAsInt(replica)));
+        clientProxies.put(replica, new FaultProxy(clientPortOfReplica.applyAsInt(replica)));
         peerProxies.put(
-                new DirectedLink(ANY_EXISTING_REPLICA, replica), new FaultProxy(clientPort.applyAsInt(replica) + 1));
+                new DirectedLink(ANY_EXISTING_REPLICA, replica),
+                new FaultProxy(clientPortOfReplica.applyAsInt(replica) + 1));
         writeLinksFile();
     }
 
@@ -86,7 +88,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
         }
     }
 
-    private FaultProxy link(int from, int to) {
+    private FaultProxy proxyBetween(int from, int to) {
         return Optional.ofNullable(peerProxies.get(new DirectedLink(from, to)))
                 .or(() -> Optional.ofNullable(peerProxies.get(new DirectedLink(ANY_EXISTING_REPLICA, to))))
                 .orElseThrow(() -> new IllegalArgumentException("no link from " + from + " to " + to));
@@ -96,21 +98,21 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * Returns the proxy directions that carry bytes from replica {@code from} to replica {@code to}. There are two,
      * because either replica can open a connection to the other.
      */
-    public List<FaultProxy.Direction> directionsBetween(int from, int to) {
-        return List.of(link(from, to).upstream(), link(to, from).downstream());
+    public List<FaultProxy.Direction> trafficDirectionsBetween(int from, int to) {
+        return List.of(proxyBetween(from, to).upstream(), proxyBetween(to, from).downstream());
     }
 
     /** Returns the directions that carry bytes from all other replicas to this one. */
     public List<FaultProxy.Direction> directionsToReplica(int replica) {
         return otherReplicas(replica)
-                .flatMap(other -> directionsBetween(other, replica).stream())
+                .flatMap(other -> trafficDirectionsBetween(other, replica).stream())
                 .toList();
     }
 
     /** Returns the directions that carry bytes from this replica to all others. */
     public List<FaultProxy.Direction> directionsFromReplica(int replica) {
         return otherReplicas(replica)
-                .flatMap(other -> directionsBetween(replica, other).stream())
+                .flatMap(other -> trafficDirectionsBetween(replica, other).stream())
                 .toList();
     }
 
@@ -119,15 +121,15 @@ public final class ClusterLinkProxies implements AutoCloseable {
     }
 
     /** Returns both directions of all links between clients and replicas. */
-    public List<FaultProxy.Direction> clientDirections() {
+    public List<FaultProxy.Direction> clientTrafficDirections() {
         return clientProxies.values().stream()
                 .flatMap(link -> Stream.of(link.upstream(), link.downstream()))
                 .toList();
     }
 
-    /** Calls {@link FaultProxy#setRejecting} on the proxy for a replica's client connections. */
+    /** Calls {@link FaultProxy#setRejectingConnections} on the proxy for a replica's client connections. */
     public long rejectClients(int replica, boolean on) {
-        return Optional.ofNullable(clientProxies.get(replica)).orElseThrow().setRejecting(on);
+        return Optional.ofNullable(clientProxies.get(replica)).orElseThrow().setRejectingConnections(on);
     }
 
     /** Resets all client connections and returns their number. */

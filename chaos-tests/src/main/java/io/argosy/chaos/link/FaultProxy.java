@@ -32,7 +32,7 @@ public final class FaultProxy implements AutoCloseable {
         private long bytesPerSecond;
 
         private boolean halfOpen;
-        private long heldBytes;
+        private long blockedOrDelayedBytes;
 
         public synchronized void block() {
             blocked = true;
@@ -44,7 +44,7 @@ public final class FaultProxy implements AutoCloseable {
             delayNanos = 0;
             bytesPerSecond = 0;
             halfOpen = false;
-            heldBytes = 0;
+            blockedOrDelayedBytes = 0;
             notifyAll();
         }
 
@@ -68,21 +68,21 @@ public final class FaultProxy implements AutoCloseable {
 
         private synchronized void awaitHealed() throws InterruptedException {
             while (halfOpen && !closed) {
-                heldBytes++;
+                blockedOrDelayedBytes++;
                 wait();
             }
         }
 
         /** Returns the bytes that the current fault has blocked or delayed. Zero means that it had no effect. */
-        public synchronized long affectedBytes() {
-            return heldBytes;
+        public synchronized long bytesAffectedByFault() {
+            return blockedOrDelayedBytes;
         }
 
         private void forward(int bytes) throws InterruptedException {
             long delay;
             synchronized (this) {
                 if (blocked || delayNanos > 0 || bytesPerSecond > 0) {
-                    heldBytes += bytes;
+                    blockedOrDelayedBytes += bytes;
                 }
                 while (blocked && !closed) {
                     wait();
@@ -140,7 +140,7 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Sets whether new connections are closed at once. Returns how many were rejected since the previous call. */
-    public long setRejecting(boolean on) {
+    public long setRejectingConnections(boolean on) {
         rejecting = on;
         return rejectedConnections.getAndSet(0);
     }

@@ -37,8 +37,8 @@ final class ArgosyChaosProducer implements ChaosProducer {
         producer = client.producer()
                 .transactionChecker(
                         message -> {
-                            long id = TestMessageBody.id(message.body()).orElseThrow();
-                            if (!TestMessageBody.shouldCommit(id)) {
+                            long id = TestMessageBody.parseId(message.body()).orElseThrow();
+                            if (!TestMessageBody.shouldCommitTransaction(id)) {
                                 return TransactionDecision.ROLLBACK;
                             }
                             committing.accept(id);
@@ -81,7 +81,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> sendMessageThatConsumersFail(byte[] body) {
+    public CompletableFuture<StoredLocation> sendPoisonMessage(byte[] body) {
         return send(ChaosTopic.FAILING, Message.of(ChaosTopic.FAILING.topicName(), body));
     }
 
@@ -111,7 +111,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public boolean isNotStored(Throwable failure) {
+    public boolean isDefinitelyNotStored(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return !(cause instanceof ArgosyException.UnknownOutcome || cause instanceof ArgosyException.Closed);
     }

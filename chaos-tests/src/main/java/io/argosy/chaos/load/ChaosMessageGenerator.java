@@ -32,8 +32,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private static final int MESSAGES_PER_GROUP = 6;
 
     private static final int DELAY_MILLIS_MAX = 5_000;
-    private static final int ATOMIC_MESSAGES_MAX = 4;
-    private static final long SETTLE_SECONDS = 120;
+    private static final int MESSAGES_PER_ATOMIC_SEND_MAX = 4;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 120;
 
     private final ChaosProducer client;
     private final int producerId;
@@ -76,7 +76,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         this.weightedKinds = weightedMessageKinds(client.supportedKinds(), wanted);
         this.messageGroups = messageGroups;
         var unused = scheduler.scheduleAtFixedRate(
-                this::sendOrHalt, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
+                this::sendNextOrExitOnError, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
     }
 
     /**
@@ -109,7 +109,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         return mix;
     }
 
-    private void sendOrHalt() {
+    private void sendNextOrExitOnError() {
         try {
             if (!paused) {
                 send();
@@ -125,7 +125,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         switch (kind) {
             case ORDERED, PLAIN -> {
                 long id = startSend(kind, 0, 0);
-                trackStored(
+                recordWhenStored(
                         id,
                         client.sendToQueue(producerId % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
                         () -> {});
@@ -135,7 +135,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
                         (fifoSendCount++ / MESSAGES_PER_GROUP + random.nextInt(ACTIVE_MESSAGE_GROUPS)) % messageGroups;
                 if (busyMessageGroups.add(group)) {
                     long id = startSend(kind, group, 0);
-                    trackStored(
+                    recordWhenStored(
                             id,
                             client.sendFifo(producerId + "-" + group, TestMessageBody.of(id, size)),
                             () -> busyMessageGroups.remove(group));
@@ -143,7 +143,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
             }
             case FAILING -> {
                 long id = startSend(kind, 0, 0);
-                trackStored(id, client.sendMessageThatConsumersFail(TestMessageBody.of(id, size)), () -> {});
+                recordWhenStored(id, client.sendPoisonMessage(TestMessageBody.of(id, size)), () -> {});
             }
             case LATER -> sendDelayed(size);
             case HALF -> sendHalfMessage(size);
@@ -159,7 +159,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         return id;
     }
 
-    private void trackStored(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
+    private void recordWhenStored(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
         trackOutcome(id, send, location -> recordStored(id, location), done);
     }
 
@@ -177,7 +177,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
             if (failure == null) {
                 good.accept(result);
             } else {
-                boolean notStored = client.isNotStored(failure);
+                boolean notStored = client.isDefinitelyNotStored(failure);
                 history.add(notStored ? HistoryEvent.notStored(id, now) : HistoryEvent.sendOutcomeUnknown(id, now));
             }
             done.run();
@@ -223,7 +223,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private void endTransaction(long id, ChaosProducer.OpenTransaction half) {
         inFlightSends.register();
-        boolean commits = TestMessageBody.shouldCommit(id);
+        boolean commits = TestMessageBody.shouldCommitTransaction(id);
         if (commits) {
             history.add(HistoryEvent.transactionCommitStarted(id, System.nanoTime()));
         }
@@ -237,7 +237,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     private void sendAtomically(int size) {
-        int count = 2 + random.nextInt(ATOMIC_MESSAGES_MAX - 1);
+        int count = 2 + random.nextInt(MESSAGES_PER_ATOMIC_SEND_MAX - 1);
         int tag = nextSequence;
         List<Long> ids = new ArrayList<>();
         List<byte[]> bodies = new ArrayList<>();
@@ -249,7 +249,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         CompletableFuture<List<ChaosProducer.StoredLocation>> send = client.sendAtomically(bodies);
         for (int i = 0; i < count; i++) {
             int index = i;
-            trackStored(ids.get(i), send.thenApply(places -> places.get(index)), () -> {});
+            recordWhenStored(ids.get(i), send.thenApply(places -> places.get(index)), () -> {});
         }
     }
 
@@ -260,12 +260,12 @@ final class ChaosMessageGenerator implements AutoCloseable {
     /** Stops sending and waits until all sends have completed. */
     void stopAndAwait() throws InterruptedException {
         scheduler.shutdown();
-        if (!scheduler.awaitTermination(SETTLE_SECONDS, TimeUnit.SECONDS)) {
+        if (!scheduler.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException("a send does not return");
         }
         int phase = inFlightSends.arrive();
         try {
-            inFlightSends.awaitAdvanceInterruptibly(phase, SETTLE_SECONDS, TimeUnit.SECONDS);
+            inFlightSends.awaitAdvanceInterruptibly(phase, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new IllegalStateException(inFlightSends.getUnarrivedParties() + " sends have no outcome", e);
         }

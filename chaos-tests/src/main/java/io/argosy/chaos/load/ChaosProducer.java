@@ -36,7 +36,7 @@ interface ChaosProducer extends AutoCloseable {
 
     CompletableFuture<StoredLocation> sendFifo(String messageGroup, byte[] body);
 
-    CompletableFuture<StoredLocation> sendMessageThatConsumersFail(byte[] body);
+    CompletableFuture<StoredLocation> sendPoisonMessage(byte[] body);
 
     CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body);
 
@@ -45,7 +45,7 @@ interface ChaosProducer extends AutoCloseable {
     CompletableFuture<List<StoredLocation>> sendAtomically(List<byte[]> bodies);
 
     /** Returns whether the failure guarantees that the message was not stored. */
-    boolean isNotStored(Throwable failure);
+    boolean isDefinitelyNotStored(Throwable failure);
 
     @Override
     void close();

@@ -49,7 +49,7 @@ final class DeliveryEventRecorder {
      * @return the message ID, or empty if the body is corrupt
      */
     OptionalLong recordDelivery(ChaosConsumerGroup group, byte[] body, long askedNanos) {
-        OptionalLong id = TestMessageBody.id(body);
+        OptionalLong id = TestMessageBody.parseId(body);
         if (id.isPresent()) {
             history.add(HistoryEvent.delivered(
                             group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
@@ -60,7 +60,7 @@ final class DeliveryEventRecorder {
                 simulateProcessing(group != ChaosConsumerGroup.OFFICIAL_SIMPLE);
             }
         } else {
-            history.add(HistoryEvent.corrupt(-1, -1));
+            history.add(HistoryEvent.corruptMessageReceived(-1, -1));
         }
         return id;
     }
@@ -81,7 +81,7 @@ final class DeliveryEventRecorder {
 
     /** Records that a consumer is about to acknowledge a message. */
     void recordAckStart(ChaosConsumerGroup group, long id) {
-        history.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).withClient(clientId));
+        history.add(HistoryEvent.ackStarted(group, id, System.nanoTime()).withClient(clientId));
     }
 
     /** Records that a consumer is about to nack a message. */

@@ -76,7 +76,7 @@ public final class LoadMain implements Callable<Integer> {
     }
 
     /** Halts this JVM after a timeout, because closing the clients can be slow once the cluster has stopped. */
-    private static void scheduleHalt() {
+    private static void scheduleJvmHalt() {
         Thread halting = new Thread(
                 () -> {
                     PollingWaiter.pause(CLOSE_TIMEOUT_MILLIS);
@@ -123,7 +123,7 @@ public final class LoadMain implements Callable<Integer> {
                     default -> throw new IllegalArgumentException("unknown command " + word);
                 }
             }
-            scheduleHalt();
+            scheduleJvmHalt();
         }
         return 0;
     }

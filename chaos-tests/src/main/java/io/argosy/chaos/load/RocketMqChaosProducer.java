@@ -43,8 +43,8 @@ final class RocketMqChaosProducer implements ChaosProducer {
      */
     RocketMqChaosProducer(RocketMqClientFactory client, LongConsumer committing) throws ClientException {
         TransactionChecker checker = view -> {
-            long id = TestMessageBody.id(RocketMqChaosConsumers.body(view)).orElseThrow();
-            if (!TestMessageBody.shouldCommit(id)) {
+            long id = TestMessageBody.parseId(RocketMqChaosConsumers.body(view)).orElseThrow();
+            if (!TestMessageBody.shouldCommitTransaction(id)) {
                 return TransactionResolution.ROLLBACK;
             }
             committing.accept(id);
@@ -73,7 +73,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> sendMessageThatConsumersFail(byte[] body) {
+    public CompletableFuture<StoredLocation> sendPoisonMessage(byte[] body) {
         return send(RocketMqClientFactory.message(ChaosTopic.FAILING.topicName(), body));
     }
 
@@ -122,7 +122,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
 
     /** Always false, because this client's errors do not distinguish a rejected send from a lost response. */
     @Override
-    public boolean isNotStored(Throwable failure) {
+    public boolean isDefinitelyNotStored(Throwable failure) {
         return false;
     }
 

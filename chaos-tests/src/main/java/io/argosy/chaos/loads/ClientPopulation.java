@@ -26,19 +26,20 @@ final class ClientPopulation implements AutoCloseable {
     private static final int TICK_MILLIS = 50;
     private static final int TICKS_PER_HEARTBEAT = 10_000 / TICK_MILLIS;
 
-    private final int size;
+    private final int clientCount;
     private final String idPrefix = UUID.randomUUID() + "-";
     private final Map<Integer, RawTelemetrySession> sessions = new ConcurrentHashMap<>();
-    private final Future<?> heartbeats;
-    private int tick;
+    private final Future<?> heartbeatTask;
+    private int heartbeatTickCount;
 
-    ClientPopulation(int size, ScheduledExecutorService timer) {
-        this.size = size;
-        heartbeats = timer.scheduleAtFixedRate(this::sendHeartbeats, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    ClientPopulation(int clientCount, ScheduledExecutorService timer) {
+        this.clientCount = clientCount;
+        heartbeatTask =
+                timer.scheduleAtFixedRate(this::sendHeartbeats, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void sendHeartbeats() {
-        for (int i = tick++ % TICKS_PER_HEARTBEAT; i < size; i += TICKS_PER_HEARTBEAT) {
+        for (int i = heartbeatTickCount++ % TICKS_PER_HEARTBEAT; i < clientCount; i += TICKS_PER_HEARTBEAT) {
             RawTelemetrySession session = sessions.get(i);
             if (session != null) {
                 session.heartbeat();
@@ -49,8 +50,8 @@ final class ClientPopulation implements AutoCloseable {
     /** Connects the clients at an even rate, and waits until the server has accepted or rejected each. */
     void connect(String address, Duration over) {
         long startNanos = System.nanoTime();
-        for (int i = 0; i < size; i++) {
-            while (System.nanoTime() - startNanos < over.toNanos() / size * i) {
+        for (int i = 0; i < clientCount; i++) {
+            while (System.nanoTime() - startNanos < over.toNanos() / clientCount * i) {
                 PollingWaiter.pause(TICK_MILLIS);
             }
             connect(i, address);
@@ -71,13 +72,13 @@ final class ClientPopulation implements AutoCloseable {
 
     /** Reconnects all clients at once, and returns how many have sent a message within a minute. */
     long reconnectAndSend(List<String> addresses) throws InterruptedException {
-        CountDownLatch unsent = new CountDownLatch(size);
-        for (int i = 0; i < size; i++) {
+        CountDownLatch unsent = new CountDownLatch(clientCount);
+        for (int i = 0; i < clientCount; i++) {
             connect(i, addresses.get(i / 2 % addresses.size()))
                     .sendUntilStored(
                             RawGrpcClient.message(TOPIC, "id-" + i, "x").build(), unsent::countDown);
         }
-        return unsent.await(1, TimeUnit.MINUTES) ? size : size - unsent.getCount();
+        return unsent.await(1, TimeUnit.MINUTES) ? clientCount : clientCount - unsent.getCount();
     }
 
     long connectedCount() {
@@ -104,7 +105,7 @@ final class ClientPopulation implements AutoCloseable {
 
     @Override
     public void close() {
-        heartbeats.cancel(false);
+        heartbeatTask.cancel(false);
         sessions.values().forEach(RawTelemetrySession::close);
     }
 }

@@ -114,13 +114,13 @@ public final class ConnectionLoads implements Callable<Integer> {
     private void runRound(ProcessCluster cluster) throws IOException, InterruptedException {
         ReplicaProcessMonitor replicas = new ReplicaProcessMonitor(cluster);
         List<SafepointLog> logs = new ArrayList<>();
-        for (int replica = 1; replica <= cluster.nodes(); replica++) {
+        for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
             logs.add(new SafepointLog(cluster.directory(), ReplicaProcessMonitor.pid(cluster, "broker-" + replica)));
         }
         long namesrvPid = ReplicaProcessMonitor.pid(cluster, "namesrv");
         SafepointLog namesrvLog = new SafepointLog(cluster.directory(), namesrvPid);
         int leader = ReplicaProcessMonitor.leader(cluster);
-        int follower = 1 + leader % cluster.nodes();
+        int follower = 1 + leader % cluster.replicaCount();
         long leadersBefore = ReplicaProcessMonitor.leaderChangesSeenBy(cluster, follower);
         boolean kills = load == Load.failover;
 
@@ -147,7 +147,7 @@ public final class ConnectionLoads implements Callable<Integer> {
         report(
                 kills
                         ? leaders == 1 && replicas.exitedReplicas().equals(Integer.toString(leader))
-                        : replicas.isStable(),
+                        : replicas.hadNoExitOrElection(),
                 "leader was replica %d; new leaders: %d; new terms: %d; exited replicas: %s",
                 leader,
                 leaders,
@@ -161,8 +161,8 @@ public final class ConnectionLoads implements Callable<Integer> {
                 Collections.max(pauses) < PAUSE_MILLIS_MAX,
                 "replicas: longest pause %s ms, heap [%s] MiB, peak resident [%s] MiB",
                 pauses,
-                replicas.heapMib(),
-                replicas.residentMib());
+                replicas.formatHeapMib(),
+                replicas.formatResidentMib());
         long namesrvKib = ReplicaProcessMonitor.peakRssKib(namesrvPid).orElse(0);
         report(
                 namesrvKib > 0,
@@ -179,7 +179,7 @@ public final class ConnectionLoads implements Callable<Integer> {
 
     private void killLeader(ProcessCluster cluster, int leader, ClientPopulation population)
             throws IOException, InterruptedException {
-        List<String> survivors = IntStream.rangeClosed(1, cluster.nodes())
+        List<String> survivors = IntStream.rangeClosed(1, cluster.replicaCount())
                 .filter(replica -> replica != leader)
                 .mapToObj(cluster::replicaAddress)
                 .toList();

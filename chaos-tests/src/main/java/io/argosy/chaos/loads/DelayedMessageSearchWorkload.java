@@ -28,7 +28,7 @@ final class DelayedMessageSearchWorkload implements StressWorkload {
             for (int i = 0; i < SEARCHES; i++) {
                 long startNanos = System.nanoTime();
                 ListTimersResponse response =
-                        admin.stubOf(cluster, 1 + i % cluster.nodes()).listTimers(unknown);
+                        admin.stubOf(cluster, 1 + i % cluster.replicaCount()).listTimers(unknown);
                 longestNanos = Math.max(longestNanos, System.nanoTime() - startNanos);
                 if (response.getTimersCount() > 0) {
                     throw new IllegalStateException("a message has the key that none has");

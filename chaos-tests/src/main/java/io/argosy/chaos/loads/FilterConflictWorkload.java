@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class FilterConflictWorkload implements StressWorkload {
 
     private static final int MESSAGES = 800_000;
-    private static final int RARE_TAG_INTERVAL = 10_000;
+    private static final int MESSAGES_PER_RARE_TAG = 10_000;
     private static final int GROUPS = 8;
     private static final Duration READ_DURATION = Duration.ofSeconds(60);
     private static final Duration INVISIBLE_DURATION = Duration.ofMinutes(1);
@@ -34,7 +34,7 @@ final class FilterConflictWorkload implements StressWorkload {
                 cluster,
                 MESSAGES,
                 i -> Message.builder("events", BacklogPreloader.smallBody())
-                        .tag(i % RARE_TAG_INTERVAL == 0 ? "rare" : "common")
+                        .tag(i % MESSAGES_PER_RARE_TAG == 0 ? "rare" : "common")
                         .build());
         AtomicInteger rare = new AtomicInteger();
         AtomicInteger all = new AtomicInteger();
@@ -53,7 +53,7 @@ final class FilterConflictWorkload implements StressWorkload {
         } finally {
             threads.shutdownNow();
         }
-        return rare + " of " + GROUPS * MESSAGES / RARE_TAG_INTERVAL + " rare messages arrived, and " + all
+        return rare + " of " + GROUPS * MESSAGES / MESSAGES_PER_RARE_TAG + " rare messages arrived, and " + all
                 + " to the slow consumers";
     }
 

@@ -52,7 +52,7 @@ public final class Loads implements Callable<Integer> {
         for (StressWorkloadType type : one == null ? List.of(StressWorkloadType.values()) : List.of(one)) {
             try (ProcessCluster cluster = clusterOptions.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP_OPTIONS))) {
                 if (!first) {
-                    cluster.wipe();
+                    cluster.wipeData();
                 }
                 first = false;
                 cluster.start();
@@ -85,8 +85,14 @@ public final class Loads implements Callable<Integer> {
         long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
         String leaders = "+" + replicas.leaderChanges();
         printRow(
-                type, seconds, replicas.exitedReplicas(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
-        return done && replicas.isStable();
+                type,
+                seconds,
+                replicas.exitedReplicas(),
+                leaders,
+                replicas.formatHeapMib(),
+                replicas.formatResidentMib(),
+                outcome);
+        return done && replicas.hadNoExitOrElection();
     }
 
     /** Waits for the workload's result. Cancels the workload if the deadline passes or a replica exits. */

@@ -34,9 +34,9 @@ final class ReplicaProcessMonitor {
     /** Creates the monitor and reads each replica's initial memory use and Raft term. The cluster must be running. */
     ReplicaProcessMonitor(ProcessCluster cluster) throws IOException {
         this.cluster = cluster;
-        heapBytes = new long[cluster.nodes()];
-        residentKib = new long[cluster.nodes()];
-        for (int replica = 1; replica <= cluster.nodes(); replica++) {
+        heapBytes = new long[cluster.replicaCount()];
+        residentKib = new long[cluster.replicaCount()];
+        for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
             pids.add(pid(cluster, "broker-" + replica));
         }
         sample();
@@ -49,7 +49,7 @@ final class ReplicaProcessMonitor {
     }
 
     static long leaderChangesSeenBy(ProcessCluster cluster, int replica) {
-        return (long) sum(LEADER_CHANGES_METRIC, cluster.metrics(replica));
+        return (long) sumMetric(LEADER_CHANGES_METRIC, cluster.metrics(replica));
     }
 
     static int leader(ProcessCluster cluster) {
@@ -57,11 +57,11 @@ final class ReplicaProcessMonitor {
     }
 
     static int follower(ProcessCluster cluster) {
-        return 1 + leader(cluster) % cluster.nodes();
+        return 1 + leader(cluster) % cluster.replicaCount();
     }
 
     static double cpuSeconds(ProcessCluster cluster, int replica) {
-        return sum(CPU_METRIC, cluster.metrics(replica)) / 1e9;
+        return sumMetric(CPU_METRIC, cluster.metrics(replica)) / 1e9;
     }
 
     /** Reads each replica's current memory use and Raft term, and returns whether all replicas are still running. */
@@ -74,8 +74,8 @@ final class ReplicaProcessMonitor {
             }
             residentKib[i] = Math.max(residentKib[i], resident.getAsLong());
             String metrics = cluster.metrics(i + 1);
-            heapBytes[i] = Math.max(heapBytes[i], (long) sum(HEAP_METRIC, metrics));
-            term = Math.max(term, (long) sum(TERM_METRIC, metrics));
+            heapBytes[i] = Math.max(heapBytes[i], (long) sumMetric(HEAP_METRIC, metrics));
+            term = Math.max(term, (long) sumMetric(TERM_METRIC, metrics));
         }
         return exitedReplicas.isEmpty();
     }
@@ -92,14 +92,14 @@ final class ReplicaProcessMonitor {
                 "^" + name + "(?:\\{[^}]*" + String.join("", labels) + "[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
     }
 
-    private static double sum(Pattern metric, String metrics) {
+    private static double sumMetric(Pattern metric, String metrics) {
         return metric.matcher(metrics)
                 .results()
                 .mapToDouble(found -> Double.parseDouble(found.group(1)))
                 .sum();
     }
 
-    boolean isStable() {
+    boolean hadNoExitOrElection() {
         return exitedReplicas.isEmpty() && term == firstTerm;
     }
 
@@ -113,11 +113,11 @@ final class ReplicaProcessMonitor {
         return term - firstTerm;
     }
 
-    String heapMib() {
+    String formatHeapMib() {
         return formatMib(heapBytes, MIB);
     }
 
-    String residentMib() {
+    String formatResidentMib() {
         return formatMib(residentKib, 1024);
     }
 

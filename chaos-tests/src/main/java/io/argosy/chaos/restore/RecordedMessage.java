@@ -44,16 +44,16 @@ final class RecordedMessage {
 
     final long id;
     final Kind kind;
-    final Request send = new Request();
+    final Request sendRequest = new Request();
 
     /** The request that commits or rolls back a transactional message, or cancels a delayed message. */
-    final Request resolution = new Request();
+    final Request endTransactionOrRecallRequest = new Request();
 
     /** The request with which the consumer acknowledged the message. */
-    final Request ack = new Request();
+    final Request ackRequest = new Request();
 
     private long offset;
-    private long offsetKnownMillis = Long.MAX_VALUE;
+    private long offsetLearnedAtMillis = Long.MAX_VALUE;
 
     RecordedMessage(long id, Kind kind) {
         this.id = id;
@@ -67,14 +67,14 @@ final class RecordedMessage {
 
     /** Records the offset from a send response or a delivery. Only the earliest observation is kept. */
     synchronized void recordOffset(long queueOffset, long millis) {
-        if (millis < offsetKnownMillis) {
+        if (millis < offsetLearnedAtMillis) {
             offset = queueOffset;
-            offsetKnownMillis = millis;
+            offsetLearnedAtMillis = millis;
         }
     }
 
     /** Returns this message's queue offset, or empty if no client had learned the offset by the given time. */
-    synchronized OptionalLong offsetAt(long millis) {
-        return offsetKnownMillis <= millis ? OptionalLong.of(offset) : OptionalLong.empty();
+    synchronized OptionalLong offsetKnownAt(long millis) {
+        return offsetLearnedAtMillis <= millis ? OptionalLong.of(offset) : OptionalLong.empty();
     }
 }

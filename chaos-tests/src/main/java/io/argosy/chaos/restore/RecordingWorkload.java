@@ -61,7 +61,7 @@ final class RecordingWorkload implements AutoCloseable {
     private final SplittableRandom random;
     private final Producer producer;
     private final SimpleConsumer consumer;
-    private int unresolvedCount;
+    private int messagesLeftPendingCount;
 
     /** @param rate the number of messages to send per second, as long as the brokers respond */
     RecordingWorkload(String endpoints, int rate, SplittableRandom random) throws ClientException {
@@ -89,7 +89,8 @@ final class RecordingWorkload implements AutoCloseable {
     boolean hasSentAfter(long millis) {
         long now = System.currentTimeMillis();
         return history().stream()
-                .anyMatch(message -> !message.send.hadStartedAt(millis) && message.send.hadSucceededAt(now));
+                .anyMatch(message ->
+                        !message.sendRequest.hadStartedAt(millis) && message.sendRequest.hadSucceededAt(now));
     }
 
     static long idOf(Collection<String> keys) {
@@ -111,14 +112,17 @@ final class RecordingWorkload implements AutoCloseable {
         history.put(message.id, message);
         int pauseMillis = random.nextInt(PAUSE_MILLIS_MAX);
         boolean waits = kind != Kind.NORMAL && kind != Kind.DUE_SOON;
-        boolean staysUnresolved = waits && random.nextInt(10) == 0 && unresolvedCount++ < UNRESOLVED_MESSAGES_MAX;
+        boolean staysUnresolved =
+                waits && random.nextInt(10) == 0 && messagesLeftPendingCount++ < UNRESOLVED_MESSAGES_MAX;
         threads.execute(() -> {
             try {
-                record(message.send, () -> send(message, pauseMillis))
+                callAndRecordTiming(message.sendRequest, () -> send(message, pauseMillis))
                         .filter(resolution -> waits && !staysUnresolved)
                         .ifPresent(resolution -> {
                             var unused = threads.schedule(
-                                    () -> record(message.resolution, resolution), pauseMillis, MILLISECONDS);
+                                    () -> callAndRecordTiming(message.endTransactionOrRecallRequest, resolution),
+                                    pauseMillis,
+                                    MILLISECONDS);
                         });
             } finally {
                 sendsInFlight.release();
@@ -166,7 +170,7 @@ final class RecordingWorkload implements AutoCloseable {
     }
 
     private void receive() {
-        List<MessageView> received = record(new Request(), () -> consumer.receive(32, INVISIBLE_DURATION))
+        List<MessageView> received = callAndRecordTiming(new Request(), () -> consumer.receive(32, INVISIBLE_DURATION))
                 .orElseGet(() -> {
                     PollingWaiter.pause(100);
                     return List.of();
@@ -180,10 +184,10 @@ final class RecordingWorkload implements AutoCloseable {
             // Leave every tenth message unacknowledged on its first delivery. The backup must then restore individual
             // unacknowledged messages, and not just one committed offset per queue.
             if (message.id % 10 != 0 || view.getDeliveryAttempt() > 1) {
-                message.ack.recordStart(System.currentTimeMillis());
+                message.ackRequest.recordStart(System.currentTimeMillis());
                 var unused = consumer.ackAsync(view).whenComplete((nothing, failure) -> {
                     if (failure == null) {
-                        message.ack.recordSuccess(System.currentTimeMillis());
+                        message.ackRequest.recordSuccess(System.currentTimeMillis());
                     } else {
                         failedRequests.incrementAndGet();
                     }
@@ -196,7 +200,7 @@ final class RecordingWorkload implements AutoCloseable {
      * Runs a client call and records when it began and succeeded. Returns empty if the call fails, which is expected
      * while the leader is down; the call's outcome is then unknown.
      */
-    private <T> Optional<T> record(Request request, Callable<T> call) {
+    private <T> Optional<T> callAndRecordTiming(Request request, Callable<T> call) {
         request.recordStart(System.currentTimeMillis());
         try {
             T response = call.call();

@@ -67,7 +67,7 @@ final class RestoreChecker {
         Map<Long, Location> places = new HashMap<>();
         Map<Long, Long> offsets = new HashMap<>();
         Map<Integer, Long> queueEnds = new HashMap<>();
-        for (QueuedMessage message : restored.queued()) {
+        for (QueuedMessage message : restored.queuedMessages()) {
             long end = queueEnds.getOrDefault(message.queueId(), 0L);
             if (message.offset() != end) {
                 reportViolation(
@@ -121,46 +121,49 @@ final class RestoreChecker {
                         case WAITING ->
                             message.kind == Kind.DUE_TOMORROW ? Expectation.DELAYED : Expectation.OPEN_TRANSACTION;
                         case ABSENT ->
-                            message.send.hadStartedAt(timeMillis) ? Expectation.CANCELED : Expectation.SENT_LATER;
+                            message.sendRequest.hadStartedAt(timeMillis)
+                                    ? Expectation.CANCELED
+                                    : Expectation.SENT_LATER;
                     });
         }
     }
 
     private Set<Location> allowedLocations(RecordedMessage message) {
         Set<Location> allowed = EnumSet.noneOf(Location.class);
-        if (!message.send.hadSucceededAt(timeMillis)) {
+        if (!message.sendRequest.hadSucceededAt(timeMillis)) {
             allowed.add(Location.ABSENT);
         }
-        if (message.send.hadStartedAt(timeMillis) && !message.resolution.hadSucceededAt(timeMillis)) {
+        if (message.sendRequest.hadStartedAt(timeMillis)
+                && !message.endTransactionOrRecallRequest.hadSucceededAt(timeMillis)) {
             allowed.add(
                     message.kind == Kind.NORMAL || message.kind == Kind.DUE_SOON ? Location.QUEUED : Location.WAITING);
         }
-        if (message.resolution.hadStartedAt(timeMillis)) {
+        if (message.endTransactionOrRecallRequest.hadStartedAt(timeMillis)) {
             allowed.add(message.kind == Kind.COMMITTED ? Location.QUEUED : Location.ABSENT);
         }
         // If a client had seen the message's queue offset by the restore point, the message must be in a queue. This
         // holds even if the responses to the send and the commit were lost.
-        if (message.offsetAt(timeMillis).isPresent()) {
+        if (message.offsetKnownAt(timeMillis).isPresent()) {
             allowed.retainAll(Set.of(Location.QUEUED));
         }
         return allowed;
     }
 
     private GuaranteeViolation violationOf(RecordedMessage message, Location place) {
-        if (!message.send.hadStartedAt(timeMillis)) {
+        if (!message.sendRequest.hadStartedAt(timeMillis)) {
             return GuaranteeViolation.PHANTOM;
         }
         if (place != Location.QUEUED) {
             return GuaranteeViolation.LOST;
         }
-        if (message.resolution.hadStartedAt(timeMillis)) {
+        if (message.endTransactionOrRecallRequest.hadStartedAt(timeMillis)) {
             return GuaranteeViolation.ABORTED;
         }
         return message.kind == Kind.DUE_TOMORROW ? GuaranteeViolation.EARLY : GuaranteeViolation.BEFORE_COMMIT;
     }
 
     private void checkOffset(RecordedMessage message, long offset) {
-        long expected = message.offsetAt(timeMillis).orElse(offset);
+        long expected = message.offsetKnownAt(timeMillis).orElse(offset);
         if (offset != expected) {
             reportViolation(GuaranteeViolation.MOVED, message.id, "has offset " + offset + ", but had " + expected);
         }
@@ -168,12 +171,12 @@ final class RestoreChecker {
 
     private void checkConsumerProgress(RecordedMessage message) {
         boolean delivered = restored.deliveredIds().contains(message.id);
-        if (message.ack.hadSucceededAt(timeMillis)) {
+        if (message.ackRequest.hadSucceededAt(timeMillis)) {
             countCheck(Expectation.CONSUMED);
             if (delivered) {
                 reportViolation(GuaranteeViolation.AFTER_ACK, message.id, "was acknowledged, but is delivered again");
             }
-        } else if (!message.ack.hadStartedAt(timeMillis)) {
+        } else if (!message.ackRequest.hadStartedAt(timeMillis)) {
             countCheck(Expectation.UNCONSUMED);
             if (!delivered) {
                 reportViolation(

@@ -45,15 +45,15 @@ import picocli.CommandLine.Mixin;
 @Command(name = "restore", mixinStandardHelpOptions = true)
 public final class RestoreRun implements Callable<Integer> {
 
-    private static final int RESTORES = 3;
-    private static final int KILLS_MIN = 2;
+    private static final int RESTORE_COUNT = 3;
+    private static final int LEADER_KILLS_MIN = 2;
     private static final int VIOLATION_EXAMPLES_MAX = 10;
 
     private final PrintStream out;
     private final long startMillis = System.currentTimeMillis();
     private final Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
     private final Set<Expectation> untestedExpectations = EnumSet.allOf(Expectation.class);
-    private int kills;
+    private int leaderKillCount;
 
     @Mixin
     private TestClusterOptions clusterOptions = new TestClusterOptions();
@@ -126,17 +126,18 @@ public final class RestoreRun implements Callable<Integer> {
      */
     private List<Long> killUnderLoad(ProcessCluster cluster, RecordingWorkload load, SplittableRandom random) {
         List<Double> fractions = new ArrayList<>();
-        for (int i = 0; i < RESTORES; i++) {
-            fractions.add((i + random.nextDouble()) / RESTORES);
+        for (int i = 0; i < RESTORE_COUNT; i++) {
+            fractions.add((i + random.nextDouble()) / RESTORE_COUNT);
         }
         Collections.shuffle(fractions, new Random(random.nextLong()));
         PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(0));
         long firstMillis = System.currentTimeMillis();
-        while (kills < KILLS_MIN || System.currentTimeMillis() < firstMillis + 1_000L * options.seconds()) {
+        while (leaderKillCount < LEADER_KILLS_MIN
+                || System.currentTimeMillis() < firstMillis + 1_000L * options.seconds()) {
             PollingWaiter.pause(1_000 + random.nextInt(3_000));
             int leader = awaitLeader(cluster);
             cluster.kill(leader);
-            kills++;
+            leaderKillCount++;
             print("killed the leader, replica " + leader);
             long killedMillis = System.currentTimeMillis();
             cluster.restart(leader);
@@ -153,7 +154,7 @@ public final class RestoreRun implements Callable<Integer> {
     }
 
     private void restore(ProcessCluster cluster, ProcessCluster restoring) {
-        IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::wipe);
+        IntStream.rangeClosed(1, cluster.replicaCount()).forEach(cluster::wipeData);
         // Run the start script in the background. It waits for the client ports, and restored replicas open those only
         // after the "backup promote" command below.
         CompletableFuture<String> started = CompletableFuture.supplyAsync(() -> restoring.runScript("restart", "all"));
@@ -181,7 +182,7 @@ public final class RestoreRun implements Callable<Integer> {
 
     private static int awaitLeader(ProcessCluster cluster) {
         return cluster.awaitReadyLeader(
-                IntStream.rangeClosed(1, cluster.nodes()).boxed().toList());
+                IntStream.rangeClosed(1, cluster.replicaCount()).boxed().toList());
     }
 
     private static BackupInfo backupInfo(ProcessCluster cluster) {
@@ -205,7 +206,7 @@ public final class RestoreRun implements Callable<Integer> {
         long sent = load.history().size();
         long now = System.currentTimeMillis();
         long stored = load.history().stream()
-                .filter(message -> message.send.hadSucceededAt(now))
+                .filter(message -> message.sendRequest.hadSucceededAt(now))
                 .count();
         out.printf(
                 Locale.ROOT,
@@ -221,9 +222,9 @@ public final class RestoreRun implements Callable<Integer> {
         out.println(passed ? "PASSED" : "FAILED");
         ObjectMapper mapper = new ObjectMapper();
         ObjectNode result = mapper.createObjectNode().put("scenario", "S16").put("seed", options.seed());
-        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", kills);
+        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", leaderKillCount);
         result.putPOJO("anomalies", violations);
-        result.putObject("faults").put("KILL", kills).put("RESTORE", RESTORES);
+        result.putObject("faults").put("KILL", leaderKillCount).put("RESTORE", RESTORE_COUNT);
         result.putObject("totals")
                 .put("sent", sent)
                 .put("stored", stored)

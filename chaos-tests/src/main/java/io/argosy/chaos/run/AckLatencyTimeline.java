@@ -12,32 +12,32 @@ final class AckLatencyTimeline {
     private static final int BUCKETS = 40;
 
     private static final class SecondStats {
-        private final int[] counts = new int[ClientLibrary.values().length];
-        private final int[][] latencies = new int[ClientLibrary.values().length][BUCKETS];
+        private final int[] ackCountsByLibrary = new int[ClientLibrary.values().length];
+        private final int[][] latencyHistogramsByLibrary = new int[ClientLibrary.values().length][BUCKETS];
     }
 
-    private final List<SecondStats> seconds = new ArrayList<>();
+    private final List<SecondStats> statsPerSecond = new ArrayList<>();
 
     synchronized void recordAck(ClientLibrary library, long atMillis, long tookMillis) {
         int second = (int) Math.max(0, atMillis / 1000);
-        while (seconds.size() <= second) {
-            seconds.add(new SecondStats());
+        while (statsPerSecond.size() <= second) {
+            statsPerSecond.add(new SecondStats());
         }
-        SecondStats in = seconds.get(second);
-        in.counts[library.ordinal()]++;
-        in.latencies[library.ordinal()][bucketOf(tookMillis)]++;
+        SecondStats in = statsPerSecond.get(second);
+        in.ackCountsByLibrary[library.ordinal()]++;
+        in.latencyHistogramsByLibrary[library.ordinal()][bucketOf(tookMillis)]++;
     }
 
     private static int bucketOf(long millis) {
         return millis <= 1 ? 0 : Math.min(BUCKETS - 1, (int) Math.round(2 * Math.log((double) millis) / Math.log(2)));
     }
 
-    synchronized int seconds() {
-        return seconds.size();
+    synchronized int statsPerSecond() {
+        return statsPerSecond.size();
     }
 
-    synchronized int count(ClientLibrary library, int second) {
-        return seconds.get(second).counts[library.ordinal()];
+    synchronized int ackCount(ClientLibrary library, int second) {
+        return statsPerSecond.get(second).ackCountsByLibrary[library.ordinal()];
     }
 
     /**
@@ -45,8 +45,8 @@ final class AckLatencyTimeline {
      * acknowledged.
      */
     synchronized long percentile(ClientLibrary library, int second, int percent) {
-        int[] latencies = seconds.get(second).latencies[library.ordinal()];
-        long wanted = (long) Math.ceil(count(library, second) * percent / 100.0);
+        int[] latencies = statsPerSecond.get(second).latencyHistogramsByLibrary[library.ordinal()];
+        long wanted = (long) Math.ceil(ackCount(library, second) * percent / 100.0);
         long sum = 0;
         for (int step = 0; step < BUCKETS && wanted > 0; step++) {
             sum += latencies[step];

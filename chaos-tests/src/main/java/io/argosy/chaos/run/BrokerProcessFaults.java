@@ -38,7 +38,7 @@ final class BrokerProcessFaults {
         int leader = context.leader();
         context.cluster().pause(leader);
         try {
-            context.sustainFault();
+            context.sleepForFaultDuration();
             context.requireLeaderChange(leader);
         } finally {
             context.cluster().resume(leader);
@@ -68,13 +68,13 @@ final class BrokerProcessFaults {
                 int behind = others.get(0);
                 int complete = others.get(1);
                 context.cluster().pause(behind);
-                context.sustainFault();
+                context.sleepForFaultDuration();
                 context.cluster().kill(leader);
                 context.cluster().pause(complete);
                 context.cluster().resume(behind);
                 try {
                     context.cluster().restart(leader);
-                    context.sustainFault();
+                    context.sleepForFaultDuration();
                 } finally {
                     context.cluster().resume(complete);
                 }

@@ -35,22 +35,22 @@ final class ChaosClientProcesses implements AutoCloseable {
     /**
      * The configuration of the client processes.
      *
-     * @param rate the total number of messages per second
+     * @param messagesPerSecond the total number of messages per second
      * @param argosyClients the number of processes that use the Argosy client
      * @param withRocketMqClient whether an additional process uses the RocketMQ gRPC client
-     * @param node the Node.js client scripts, if a Node.js process consumes FIFO messages
+     * @param nodeJsRunner the Node.js client scripts, if a Node.js process consumes FIFO messages
      * @param messageGroups the number of message groups per producer
      * @param slowConsumers whether consumers process some FIFO messages very slowly
      */
     record WorkloadConfig(
             String endpoints,
-            int rate,
+            int messagesPerSecond,
             long seed,
             Set<ChaosMessageKind> kinds,
             Set<ChaosConsumerGroup> groups,
             int argosyClients,
             boolean withRocketMqClient,
-            Optional<NodeJsScriptRunner> node,
+            Optional<NodeJsScriptRunner> nodeJsRunner,
             int messageGroups,
             boolean slowConsumers) {}
 
@@ -58,7 +58,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         private final IntFunction<Process> launcher;
         private int clientId;
         private Process process;
-        private PrintStream commands;
+        private PrintStream commandStream;
 
         private ClientProcess(IntFunction<Process> launcher, int number) {
             this.launcher = launcher;
@@ -68,7 +68,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         private void start(int newNumber) {
             clientId = newNumber;
             process = launcher.apply(newNumber);
-            commands = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
+            commandStream = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
         }
     }
 
@@ -86,16 +86,16 @@ final class ChaosClientProcesses implements AutoCloseable {
         int shares = work.argosyClients + (work.withRocketMqClient ? 1 : 0);
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(work.groups);
         for (int i = 0; i < work.argosyClients; i++) {
-            addClient(ClientLibrary.ARGOSY, work.rate / shares, groups);
+            addClient(ClientLibrary.ARGOSY, work.messagesPerSecond / shares, groups);
             // Only the first client process runs the consumer that seeks to random offsets. Two such consumers with the
             // same group name would make the report confusing.
             groups = EnumSet.copyOf(groups);
             groups.remove(ChaosConsumerGroup.SEEKING);
         }
         if (work.withRocketMqClient) {
-            addClient(ClientLibrary.OFFICIAL, work.rate / shares, work.groups);
+            addClient(ClientLibrary.OFFICIAL, work.messagesPerSecond / shares, work.groups);
         }
-        work.node.ifPresent(scripts -> addClient(number -> startNodeJsClient(scripts, number)));
+        work.nodeJsRunner.ifPresent(scripts -> addClient(number -> startNodeJsClient(scripts, number)));
     }
 
     private void addClient(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups) {
@@ -159,8 +159,8 @@ final class ChaosClientProcesses implements AutoCloseable {
                 Locale.ROOT,
                 "{\"topic\": \"%s\", \"awaitMillis\": 2000, %s, %s, %s}",
                 ChaosTopic.SEQUENCES.topicName(),
-                groupJson("push", ChaosConsumerGroup.NODE_ORDERED),
-                groupJson("simple", ChaosConsumerGroup.NODE_SIMPLE),
+                consumerGroupJson("push", ChaosConsumerGroup.NODE_ORDERED),
+                consumerGroupJson("simple", ChaosConsumerGroup.NODE_SIMPLE),
                 HistoryEventWriter.formatAsJsonFields());
         return start(
                 scripts.command(
@@ -170,7 +170,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
-    private static String groupJson(String way, ChaosConsumerGroup group) {
+    private static String consumerGroupJson(String way, ChaosConsumerGroup group) {
         return String.format(
                 Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.groupName(), group.ordinal());
     }
@@ -228,7 +228,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     /** Suspends a client with SIGSTOP for as long as the action runs. */
-    void whilePaused(int index, Runnable action) {
+    void runWhileClientPaused(int index, Runnable action) {
         ClientProcess client = clients.get(index);
         long pausedNanos = System.nanoTime();
         signal("STOP", client.process);
@@ -257,12 +257,12 @@ final class ChaosClientProcesses implements AutoCloseable {
 
     /** Pauses or resumes sending in all clients. */
     void setPaused(boolean on) {
-        clients.forEach(client -> client.commands.println(on ? "silence" : "speak"));
+        clients.forEach(client -> client.commandStream.println(on ? "silence" : "speak"));
     }
 
     /** Stops sending in all clients and waits until all sends have completed. */
     void stopAndAwait() {
-        clients.forEach(client -> client.commands.println("settle"));
+        clients.forEach(client -> client.commandStream.println("settle"));
         for (ClientProcess client : clients) {
             // Skip any output from the client libraries.
             if (client.process.inputReader(StandardCharsets.UTF_8).lines().noneMatch("settled"::equals)) {
@@ -276,7 +276,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     @Override
     public void close() {
         tailer.history().onConsumersStopping(System.nanoTime());
-        clients.forEach(client -> client.commands.close());
+        clients.forEach(client -> client.commandStream.close());
         for (ClientProcess client : clients) {
             try {
                 if (!client.process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -90,7 +90,7 @@ final class ChaosHtmlReport {
         page.append(escapeHtml(outcome.scenario().title())).append("</p>\n");
         outcome.abortReason().ifPresent(reason -> append("<p class=bad>Broken off: %s</p>\n", escapeHtml(reason)));
         appendTotals();
-        appendChart("Acknowledged per second", (library, second) -> timeline.count(library, second), false);
+        appendChart("Acknowledged per second", (library, second) -> timeline.ackCount(library, second), false);
         appendChart(
                 "Time to the acknowledgement, p99, ms",
                 (library, second) -> timeline.percentile(library, second, 99),
@@ -109,7 +109,10 @@ final class ChaosHtmlReport {
         page.append(formatCells(
                 totals.sent(), totals.stored(), totals.failed(), totals.unknownOutcomes(), totals.deliveryCount()));
         page.append(formatCells(
-                totals.redeliveryCount(), outcome.injectedFaults().size(), outcome.failovers(), outcome.seconds()));
+                totals.redeliveryCount(),
+                outcome.injectedFaults().size(),
+                outcome.failovers(),
+                outcome.durationSeconds()));
         page.append("</tr></table>\n<p>Replicas: ")
                 .append(escapeHtml(outcome.logComparison()))
                 .append("</p>\n");
@@ -125,9 +128,9 @@ final class ChaosHtmlReport {
 
     /** Draws a chart with one line per client library, and shades the periods in which faults were active. */
     private void appendChart(String title, TimeSeries reading, boolean logarithmic) {
-        int seconds = Math.max(1, timeline.seconds());
+        int seconds = Math.max(1, timeline.statsPerSecond());
         ToDoubleFunction<Double> scale = value -> logarithmic ? Math.log10(Math.max(1, value)) : value;
-        double max = IntStream.range(0, timeline.seconds())
+        double max = IntStream.range(0, timeline.statsPerSecond())
                 .mapToDouble(second -> Math.max(
                         reading.valueAt(ClientLibrary.ARGOSY, second), reading.valueAt(ClientLibrary.OFFICIAL, second)))
                 .max()
@@ -145,7 +148,7 @@ final class ChaosHtmlReport {
         for (ClientLibrary library : libraries()) {
             page.append("<polyline fill=none stroke-width=1.5 stroke=\"").append(COLOURS.get(library));
             page.append("\" points=\"");
-            for (int second = 0; second < timeline.seconds(); second++) {
+            for (int second = 0; second < timeline.statsPerSecond(); second++) {
                 append(
                         "%.1f,%.1f ",
                         (second + 0.5) / seconds * WIDTH,
@@ -205,7 +208,7 @@ final class ChaosHtmlReport {
         }
         page.append("</table>\n");
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
-            String what = example.description() + ChaosTextReport.precedingFault(outcome, example);
+            String what = example.description() + ChaosTextReport.describePrecedingFault(outcome, example);
             append("<p><b>%s</b>: %s</p>\n", escapeHtml(ChaosTextReport.label(example.kind())), escapeHtml(what));
             append("<pre>%s</pre>\n", escapeHtml(String.join("\n", tracesById.getOrDefault(example.id(), List.of()))));
         }

@@ -23,7 +23,7 @@ final class ChaosResultWriter {
         result.put("scenario", outcome.scenario());
         result.put("seed", outcome.seed());
         result.put("passed", outcome.passed());
-        result.put("seconds", outcome.seconds());
+        result.put("seconds", outcome.durationSeconds());
         result.put("faults", outcome.faultCounts());
         result.put("failovers", outcome.failovers());
         result.put("totals", outcome.totals());

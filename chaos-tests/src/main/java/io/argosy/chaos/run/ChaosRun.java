@@ -89,7 +89,7 @@ public final class ChaosRun implements Callable<Integer> {
             if (fault.get().scenario().equals(FloodRun.SCENARIO)) {
                 AnomalyCollector anomalies =
                         FloodRun.runWithFault(out, clusterOptions, rate, seed, compilePlantedBug(fault.get()));
-                return reportDetection(
+                return reportPlantedBugDetection(
                         fault.get(),
                         anomalies.count(fault.get().expectedViolation().orElseThrow()) > 0);
             }
@@ -115,7 +115,7 @@ public final class ChaosRun implements Callable<Integer> {
             }
             ChaosRunResult outcome = run(cluster.withEnvironment(environment), directory);
             if (fault.isPresent()) {
-                return reportDetection(fault.get(), fault.get().isFoundBy(outcome));
+                return reportPlantedBugDetection(fault.get(), fault.get().isFoundBy(outcome));
             }
             return outcome.passed() ? 0 : 1;
         }
@@ -129,7 +129,7 @@ public final class ChaosRun implements Callable<Integer> {
                 "CHAOS_RELEASE", fault.compile(clusterOptions.home(), directory).toString());
     }
 
-    private int reportDetection(PlantedBrokerBug fault, boolean found) {
+    private int reportPlantedBugDetection(PlantedBrokerBug fault, boolean found) {
         out.printf(Locale.ROOT, "%s: %s%n", found ? "FOUND" : "NOT FOUND", fault.description());
         return found ? 0 : 1;
     }
@@ -137,8 +137,8 @@ public final class ChaosRun implements Callable<Integer> {
     private ChaosRunResult run(ProcessCluster cluster, Path directory) throws Exception {
         Optional<ProcessCluster> earlier =
                 firstRelease.map(jar -> cluster.withEnvironment(Map.of("CHAOS_RELEASE", jar.toString())));
-        try (ClusterLinkProxies links =
-                        new ClusterLinkProxies(cluster.nodes(), directory.resolve("proxies"), cluster::replicaPort);
+        try (ClusterLinkProxies links = new ClusterLinkProxies(
+                        cluster.replicaCount(), directory.resolve("proxies"), cluster::replicaPort);
                 HistoryFileTailer tailer = new HistoryFileTailer()) {
             out.printf(Locale.ROOT, "%s, %s%nseed %d, %d messages/s, ", scenario, scenario.title(), seed, rate);
             out.println(seconds == 0 ? "each fault once" : seconds + " s");

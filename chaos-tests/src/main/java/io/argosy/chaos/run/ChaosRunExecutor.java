@@ -44,34 +44,34 @@ final class ChaosRunExecutor {
      * The consumer lag that the test regards as normal, in seconds' worth of sent messages. Some lag is expected,
      * because some messages are delayed and others wait behind a failed message.
      */
-    private static final long NORMAL_LAG_SECONDS = 8;
+    private static final long TOLERATED_CONSUMER_LAG_SECONDS = 8;
 
     /** The maximum time for a leader's response to reach a client on a busy machine. */
-    static final long IN_FLIGHT_NANOS = Duration.ofSeconds(2).toNanos();
+    static final long RESPONSE_DELAY_NANOS_MAX = Duration.ofSeconds(2).toNanos();
 
     /** The wait for deliveries with a planted bug, when some messages are expected never to arrive. */
     private static final Duration SHORT_DELIVERY_TIMEOUT = Duration.ofSeconds(20);
 
     /**
-     * @param seconds how long to inject faults; each fault is injected at least once regardless
+     * @param durationSeconds how long to inject faults; each fault is injected at least once regardless
      * @param faultsMax how many of the scenario's faults to use, counted from its first
-     * @param rate the number of messages per second
+     * @param messagesPerSecond the number of messages per second
      * @param seed determines the order and targets of the faults
      * @param slowConsumers whether to use the full timeout for the final deliveries
-     * @param home the source checkout or an unpacked distribution
+     * @param argosyHome the source checkout or an unpacked distribution
      */
     record RunOptions(
             ChaosScenario scenario,
-            int seconds,
+            int durationSeconds,
             int faultsMax,
-            int rate,
+            int messagesPerSecond,
             long seed,
             boolean slowConsumers,
-            Path home) {}
+            Path argosyHome) {}
 
     private final ProcessCluster cluster;
     private final Optional<ProcessCluster> oldReleaseCluster;
-    private final ClusterLinkProxies links;
+    private final ClusterLinkProxies linkProxies;
     private final HistoryFileTailer tailer;
     private final RunOptions options;
     private final ChaosScenario scenario;
@@ -92,18 +92,18 @@ final class ChaosRunExecutor {
     ChaosRunExecutor(
             ProcessCluster cluster,
             Optional<ProcessCluster> oldReleaseCluster,
-            ClusterLinkProxies links,
+            ClusterLinkProxies linkProxies,
             HistoryFileTailer tailer,
             RunOptions options,
             PrintStream out) {
         this.cluster = cluster;
         this.oldReleaseCluster = oldReleaseCluster;
-        this.links = links;
+        this.linkProxies = linkProxies;
         this.tailer = tailer;
         this.options = options;
         this.scenario = options.scenario;
         this.out = out;
-        this.members = new ClusterMembers(cluster.nodes());
+        this.members = new ClusterMembers(cluster.replicaCount());
     }
 
     /** Executes the run, stops the cluster and returns the result. */
@@ -112,21 +112,21 @@ final class ChaosRunExecutor {
         createTopics();
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(scenario.groups());
         Optional<NodeJsScriptRunner> node = Optional.empty();
-        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsScriptRunner.canRun(options.home)) {
-            node = Optional.of(NodeJsScriptRunner.install(options.home));
+        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsScriptRunner.canRun(options.argosyHome)) {
+            node = Optional.of(NodeJsScriptRunner.install(options.argosyHome));
         } else if (groups.removeAll(Set.of(ChaosConsumerGroup.NODE_ORDERED, ChaosConsumerGroup.NODE_SIMPLE))) {
             out.println("without the RocketMQ gRPC client for Node.js: it needs Node.js, npm and the source tree");
         }
         ChaosClientProcesses.WorkloadConfig work = new ChaosClientProcesses.WorkloadConfig(
                 cluster.endpoints(),
-                options.rate,
+                options.messagesPerSecond,
                 options.seed,
                 scenario.messageKinds(),
                 groups,
-                scenario.argosyClients(),
+                scenario.argosyClientCount(),
                 hasRocketMqClient(),
                 node,
-                scenario.messageGroups(),
+                scenario.messageGroupCount(),
                 scenario.hasSlowConsumers());
         if (!work.withRocketMqClient()) {
             out.println("without the RocketMQ gRPC client: only a source tree has it");
@@ -141,7 +141,7 @@ final class ChaosRunExecutor {
                 FinalQueueReader reading = new FinalQueueReader(client, tailer.history(), scenario.trimsLog())) {
             try (var clients = new ChaosClientProcesses(cluster.directory().toAbsolutePath(), work, tailer)) {
                 FaultInjectionContext context = new FaultInjectionContext(
-                        cluster, members, links, clients, tailer, client, new Random(options.seed), groups);
+                        cluster, members, linkProxies, clients, tailer, client, new Random(options.seed), groups);
 
                 if (clients.count() == 0) {
                     throw new IllegalStateException("this scenario needs the RocketMQ gRPC client");
@@ -150,8 +150,8 @@ final class ChaosRunExecutor {
                 List<ChaosFault> faults = scenario.faults(cluster, oldReleaseCluster).stream()
                         .limit(options.faultsMax)
                         .toList();
-                injectFaults(new ChaosFaultSchedule(faults, options.seed, scenario.hasRandomOrder()), context);
-                scenario.finalStep(cluster).ifPresent(fault -> injectFaults(fault, context));
+                injectFaults(new ChaosFaultSchedule(faults, options.seed, scenario.hasRandomFaultOrder()), context);
+                scenario.stepAfterAllFaults(cluster).ifPresent(fault -> injectFaults(fault, context));
                 clients.stopAndAwait();
                 awaitDeliveries(groups, reading);
                 clients.requireAlive();
@@ -175,10 +175,10 @@ final class ChaosRunExecutor {
         tailer.catchUp();
         ChaosHistoryChecker history = tailer.history();
         long ranSeconds = history.millisSinceRunStart(System.nanoTime()) / 1000;
-        long committed = awaitCommitted();
+        long committed = awaitCommitIndexOnAllReplicas();
         cluster.stop();
         String logs = detectedFailure.map(problem -> problem + "; ").orElse("")
-                + ReplicaLogComparer.compare(cluster, members.get(), committed);
+                + ReplicaLogComparer.compare(cluster, members.replicaIds(), committed);
         return new ChaosRunResult(
                 scenario,
                 options.seed,
@@ -197,9 +197,12 @@ final class ChaosRunExecutor {
      * replicas, if any. Comparing the Raft logs is not enough, because each replica builds its own queue index.
      */
     private Optional<String> findReplicaMismatch(FinalQueueReader reading) {
-        int first = members.get().stream().filter(cluster::isLeader).findFirst().orElse(0);
+        int first = members.replicaIds().stream()
+                .filter(cluster::isLeader)
+                .findFirst()
+                .orElse(0);
         Map<QueueRef, QueueDigest> served = reading.queueDigests(cluster.endpoints());
-        for (int replica : members.get()) {
+        for (int replica : members.replicaIds()) {
             if (replica != first) {
                 String number = Integer.toString(replica);
                 PollingWaiter.await(
@@ -229,22 +232,25 @@ final class ChaosRunExecutor {
         if (!PollingWaiter.waitUntil(START_TIMEOUT, () -> hasRoute(client, ChaosTopic.MAIN))
                 || !PollingWaiter.waitUntil(START_TIMEOUT, () -> {
                     clients.requireAlive();
-                    return tailer.hasAcksSince(startNanos, options.rate / 5);
+                    return tailer.hasAcksSince(startNanos, options.messagesPerSecond / 5);
                 })) {
             throw new IllegalStateException("the clients did not begin to send");
         }
         // Give the consumers time to catch up, but continue even if they do not: consumer lag violates no guarantee.
         boolean unused = PollingWaiter.waitUntil(
-                SHORT_DELIVERY_TIMEOUT, () -> outstandingCount(groups) < NORMAL_LAG_SECONDS * options.rate);
+                SHORT_DELIVERY_TIMEOUT,
+                () -> outstandingMessageCount(groups) < TOLERATED_CONSUMER_LAG_SECONDS * options.messagesPerSecond);
     }
 
     /** Waits until all replicas reach the highest commit index, and returns that index. */
-    private long awaitCommitted() {
-        long committed =
-                members.get().stream().mapToLong(cluster::commitIndex).max().orElse(0);
+    private long awaitCommitIndexOnAllReplicas() {
+        long committed = members.replicaIds().stream()
+                .mapToLong(cluster::commitIndex)
+                .max()
+                .orElse(0);
         boolean unused = PollingWaiter.waitUntil(
                 SHORT_DELIVERY_TIMEOUT,
-                () -> members.get().stream().allMatch(replica -> cluster.commitIndex(replica) >= committed));
+                () -> members.replicaIds().stream().allMatch(replica -> cluster.commitIndex(replica) >= committed));
         return committed;
     }
 
@@ -287,7 +293,7 @@ final class ChaosRunExecutor {
     private void awaitDeliveries(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
         Duration limit = options.slowConsumers ? DELIVERY_TIMEOUT : SHORT_DELIVERY_TIMEOUT;
         ChaosHistoryChecker history = tailer.history();
-        boolean unused = awaitBacklog(groups, limit);
+        boolean unused = awaitBacklogDrained(groups, limit);
         if (scenario.messageKinds().contains(ChaosMessageKind.HALF)) {
             // Killed producers leave transactions open, which the broker resolves by asking other producers.
             boolean over = PollingWaiter.waitUntil(limit, () -> cluster.openTransactionCount() == 0);
@@ -298,7 +304,7 @@ final class ChaosRunExecutor {
         // A message in the log must be delivered even if its producer never saw an acknowledgement, so read the queues
         // to find such messages.
         reading.readNewMessages();
-        unused = awaitBacklog(groups, limit)
+        unused = awaitBacklogDrained(groups, limit)
                 && PollingWaiter.waitUntil(
                         limit,
                         () -> (history.expectedDeadLetters() == 0
@@ -312,21 +318,21 @@ final class ChaosRunExecutor {
      * Waits until consumers have received all outstanding messages. Gives up and returns false if the number of
      * outstanding messages does not drop by a tenth within {@code limit}.
      */
-    private boolean awaitBacklog(Set<ChaosConsumerGroup> groups, Duration limit) {
-        long left = outstandingCount(groups);
+    private boolean awaitBacklogDrained(Set<ChaosConsumerGroup> groups, Duration limit) {
+        long left = outstandingMessageCount(groups);
         while (left > 0) {
             long enough = left * 9 / 10;
-            if (!PollingWaiter.waitUntil(limit, () -> outstandingCount(groups) <= enough)) {
+            if (!PollingWaiter.waitUntil(limit, () -> outstandingMessageCount(groups) <= enough)) {
                 return false;
             }
-            left = outstandingCount(groups);
+            left = outstandingMessageCount(groups);
         }
         return true;
     }
 
-    private long outstandingCount(Set<ChaosConsumerGroup> groups) {
+    private long outstandingMessageCount(Set<ChaosConsumerGroup> groups) {
         tailer.catchUp();
-        return tailer.history().outstandingCount(groups);
+        return tailer.history().outstandingMessageCount(groups);
     }
 
     private void checkDeletions(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
@@ -345,10 +351,10 @@ final class ChaosRunExecutor {
     }
 
     private void injectFaults(ChaosFaultSchedule plan, FaultInjectionContext context) {
-        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds);
+        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(options.durationSeconds);
         while (System.nanoTime() - endNanos < 0 || injectedFaults.size() < plan.size()) {
             injectFaults(plan.next(), context);
-            PollingWaiter.pause(plan.nextPauseMillis() + scenario.extraPauseMillis());
+            PollingWaiter.pause(plan.nextPauseMillis() + scenario.extraPauseBetweenFaultsMillis());
         }
     }
 
@@ -367,7 +373,7 @@ final class ChaosRunExecutor {
             long fromNanos = healedNanos;
             PollingWaiter.await("messages are acknowledged again", () -> {
                 context.clients().requireAlive();
-                return tailer.hasAcksSince(fromNanos, options.rate / 20);
+                return tailer.hasAcksSince(fromNanos, options.messagesPerSecond / 20);
             });
             context.members().forEach(context::awaitReady);
         } catch (RuntimeException e) {
@@ -375,7 +381,8 @@ final class ChaosRunExecutor {
             throw new IllegalStateException(fault.name() + ": " + e.getMessage(), e);
         }
         tailer.catchUp();
-        tailer.history().onFaultPeriod(startNanos - IN_FLIGHT_NANOS, System.nanoTime() + IN_FLIGHT_NANOS);
+        tailer.history()
+                .onFaultPeriod(startNanos - RESPONSE_DELAY_NANOS_MAX, System.nanoTime() + RESPONSE_DELAY_NANOS_MAX);
         InjectedFaultResult done = faultResult(fault, startNanos, healedNanos, context.leader() != leader, idle);
         injectedFaults.add(done);
         out.printf(

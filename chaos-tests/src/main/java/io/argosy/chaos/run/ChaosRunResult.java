@@ -13,19 +13,19 @@ import java.util.Optional;
 /**
  * The result of a chaos run.
  *
- * @param seconds the duration of the run
- * @param logsEqual whether all replicas have the same log
+ * @param durationSeconds the duration of the run
+ * @param replicaLogsEqual whether all replicas have the same log
  * @param abortReason the reason why the run was aborted, or empty if it completed
  * @param withRocketMqClient whether the RocketMQ gRPC client took part
  */
 record ChaosRunResult(
         ChaosScenario scenario,
         long seed,
-        long seconds,
+        long durationSeconds,
         List<InjectedFaultResult> injectedFaults,
         ChaosHistoryChecker.Totals totals,
         AnomalyCollector anomalies,
-        boolean logsEqual,
+        boolean replicaLogsEqual,
         String logComparison,
         Optional<String> abortReason,
         boolean withRocketMqClient) {
@@ -38,7 +38,7 @@ record ChaosRunResult(
 
     boolean passed() {
         return abortReason.isEmpty()
-                && logsEqual
+                && replicaLogsEqual
                 && anomalies.isEmpty()
                 && injectedFaults.stream()
                         .allMatch(done -> done.noEffectReason().isEmpty());

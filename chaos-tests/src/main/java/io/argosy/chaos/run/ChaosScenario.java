@@ -60,10 +60,10 @@ enum ChaosScenario {
     S14("message groups with only RocketMQ gRPC clients, Java and Node.js, while leaders are killed");
 
     /** Small segments, so that the test soon has sealed segments to corrupt. */
-    private static final Map<String, String> SMALL_SEGMENTS = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
+    private static final Map<String, String> SMALL_SEGMENT_SETTINGS = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
 
     /** A log that is soon trimmed, so that new replicas must install a snapshot. */
-    private static final Map<String, String> SMALL_LOG =
+    private static final Map<String, String> SMALL_LOG_SETTINGS =
             Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "64MiB");
 
     private final String title;
@@ -82,15 +82,15 @@ enum ChaosScenario {
     }
 
     /** S9 runs its faults in a fixed order, because a downgrade must follow an upgrade. */
-    boolean hasRandomOrder() {
+    boolean hasRandomFaultOrder() {
         return this != S9;
     }
 
     Map<String, String> environment() {
         Map<String, String> environment = new HashMap<>(
                 switch (this) {
-                    case S4 -> SMALL_SEGMENTS;
-                    case S5 -> SMALL_LOG;
+                    case S4 -> SMALL_SEGMENT_SETTINGS;
+                    case S5 -> SMALL_LOG_SETTINGS;
                     default -> Map.<String, String>of();
                 });
         if (this != S9) {
@@ -127,7 +127,7 @@ enum ChaosScenario {
         };
     }
 
-    int argosyClients() {
+    int argosyClientCount() {
         return switch (this) {
             case S14 -> 0;
             case S1 -> 1;
@@ -136,7 +136,7 @@ enum ChaosScenario {
     }
 
     /** Returns the number of message groups per producer. */
-    int messageGroups() {
+    int messageGroupCount() {
         return this == S14 ? 10_000 : 40;
     }
 
@@ -149,7 +149,7 @@ enum ChaosScenario {
      * Returns the extra pause between two faults. It gives the broker time to ask consumers which messages they
      * received, and to redeliver those that were lost in transit.
      */
-    long extraPauseMillis() {
+    long extraPauseBetweenFaultsMillis() {
         return this == S13 || this == S14 ? 8_000 : 0;
     }
 
@@ -259,7 +259,7 @@ enum ChaosScenario {
      * Argosy's first release takes three hours to redeliver a message that was lost in transit, and the test cannot
      * wait that long.
      */
-    Optional<ChaosFault> finalStep(ProcessCluster now) {
+    Optional<ChaosFault> stepAfterAllFaults(ProcessCluster now) {
         return this == S9
                 ? Optional.of(RaftGroupFaults.rollingRestart("in the end all replicas run the current release", now))
                 : Optional.empty();

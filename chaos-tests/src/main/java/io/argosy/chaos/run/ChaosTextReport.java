@@ -23,12 +23,16 @@ final class ChaosTextReport {
         ChaosHistoryChecker.Totals totals = outcome.totals();
         printf(
                 "%n  sent %,d: acknowledged %,d, failed or cancelled %,d, unknown %,d of which stored %,d%n",
-                totals.sent(), totals.stored(), totals.failed(), totals.unknownOutcomes(), totals.unknownButStored());
+                totals.sent(),
+                totals.stored(),
+                totals.failed(),
+                totals.unknownOutcomes(),
+                totals.storedWithUnknownOutcome());
         printf(
                 "  delivered %,d, %,d of them again; %,d message groups; %,d new leaders%n",
                 totals.deliveryCount(), totals.redeliveryCount(), totals.messageGroups(), outcome.failovers());
         printf("  replicas: %s%n%n", outcome.logComparison());
-        printGaps(outcome);
+        printWriteGaps(outcome);
         for (GuaranteeViolation kind : GuaranteeViolation.values()) {
             long count = outcome.anomalies().count(kind);
             if (count > 0) {
@@ -36,7 +40,9 @@ final class ChaosTextReport {
             }
         }
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
-            printf("  %s: %s%s%n", label(example.kind()), example.description(), precedingFault(outcome, example));
+            printf(
+                    "  %s: %s%s%n",
+                    label(example.kind()), example.description(), describePrecedingFault(outcome, example));
             evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
         }
         outcome.abortReason().ifPresent(reason -> out.println("  aborted: " + reason));
@@ -47,12 +53,12 @@ final class ChaosTextReport {
                 "%n%s: %d faults in %d s, seed %d, %s%n",
                 outcome.passed() ? "PASSED" : "FAILED",
                 outcome.injectedFaults().size(),
-                outcome.seconds(),
+                outcome.durationSeconds(),
                 outcome.seed(),
                 outcome.anomalies().isEmpty() ? "no guarantee violated" : "promises broken");
     }
 
-    private void printGaps(ChaosRunResult outcome) {
+    private void printWriteGaps(ChaosRunResult outcome) {
         printf(
                 "  %-72s %-9s %5s %7s %7s %7s%n",
                 "longest time without an acknowledgement, ms", "client", "times", "p50", "p99", "max");
@@ -80,7 +86,7 @@ final class ChaosTextReport {
     }
 
     /** Describes the most recent fault that started before an anomaly. */
-    static String precedingFault(ChaosRunResult outcome, AnomalyCollector.Example example) {
+    static String describePrecedingFault(ChaosRunResult outcome, AnomalyCollector.Example example) {
         if (example.atMillis() <= 0) {
             return "";
         }

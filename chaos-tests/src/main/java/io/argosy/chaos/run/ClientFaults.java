@@ -12,7 +12,7 @@ final class ClientFaults {
     static final ChaosFault PAUSE_CLIENT = new ChaosFault(
             "SIGSTOP of a client",
             Kind.CLIENT,
-            context -> context.clients().whilePaused(randomClient(context), context::sustainFault));
+            context -> context.clients().runWhileClientPaused(randomClient(context), context::sleepForFaultDuration));
 
     /**
      * Suspends a client process and kills the leader meanwhile. The suspension lasts long enough for the broker to give
@@ -21,7 +21,7 @@ final class ClientFaults {
      */
     static final ChaosFault PAUSE_CLIENT_ACROSS_FAILOVER =
             new ChaosFault("a client is paused for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {
-                context.clients().whilePaused(randomClient(context), () -> {
+                context.clients().runWhileClientPaused(randomClient(context), () -> {
                     BrokerProcessFaults.KILL_LEADER.action().run(context);
                     PollingWaiter.pause(12_000);
                 });

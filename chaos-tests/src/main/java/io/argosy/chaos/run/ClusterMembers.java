@@ -14,7 +14,7 @@ final class ClusterMembers {
         IntStream.rangeClosed(1, count).forEach(replicas::add);
     }
 
-    List<Integer> get() {
+    List<Integer> replicaIds() {
         return List.copyOf(replicas);
     }
 

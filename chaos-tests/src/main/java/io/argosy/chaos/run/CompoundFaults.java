@@ -23,7 +23,7 @@ final class CompoundFaults {
     /** Messages that were in flight to consumers when the leader was killed are redelivered after 30 s. */
     private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final long UNCOMMITTED_MILLIS = 300;
+    private static final long UNCOMMITTED_WRITE_PERIOD_MILLIS = 300;
 
     /**
      * Kills a leader that has unreplicated entries, and pauses all producers. Acknowledged messages must be delivered
@@ -32,15 +32,15 @@ final class CompoundFaults {
     static final ChaosFault IDLE_FAILOVER =
             new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, context -> {
                 int leader = context.leader();
-                List<Direction> ways = context.links().directionsFromReplica(leader);
+                List<Direction> ways = context.linkProxies().directionsFromReplica(leader);
                 ways.forEach(Direction::block);
-                PollingWaiter.pause(UNCOMMITTED_MILLIS);
+                PollingWaiter.pause(UNCOMMITTED_WRITE_PERIOD_MILLIS);
                 context.clients().setPaused(true);
                 try {
                     context.cluster().kill(leader);
                     // The network proxies still hold bytes that the killed leader had sent. Reset the connections
                     // between replicas, so that those bytes are never delivered.
-                    int unused = context.links().resetPeerConnections();
+                    int unused = context.linkProxies().resetPeerConnections();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(
                             FAILOVER_TIMEOUT, () -> context.findLeader().isPresent())) {
@@ -49,10 +49,10 @@ final class CompoundFaults {
                     HistoryFileTailer tailer = context.tailer();
                     if (!PollingWaiter.waitUntil(REDELIVERY_TIMEOUT, () -> {
                         tailer.catchUp();
-                        return tailer.history().outstandingCount(context.groups()) == 0;
+                        return tailer.history().outstandingMessageCount(context.groups()) == 0;
                     })) {
                         throw new IllegalStateException("without new messages the old ones are not delivered: "
-                                + tailer.history().outstandingCount(context.groups()) + " are missing");
+                                + tailer.history().outstandingMessageCount(context.groups()) + " are missing");
                     }
                 } finally {
                     context.clients().setPaused(false);
@@ -121,7 +121,7 @@ final class CompoundFaults {
     private static void requireNoAcks(FaultInjectionContext context) {
         long startMillis = context.tailer().history().millisSinceRunStart(System.nanoTime());
         PollingWaiter.pause(1_000);
-        context.sustainFault();
+        context.sleepForFaultDuration();
         context.tailer().catchUp();
         long sentMillis = context.tailer().latestAckedSendStartMillis();
         if (sentMillis > startMillis) {

@@ -105,7 +105,7 @@ final class DiskAndClockFaults {
         faults.activate(kind, millis);
         boolean felt;
         try {
-            context.sustainFault();
+            context.sleepForFaultDuration();
             meanwhile.run();
         } finally {
             felt = faults.deactivate();

@@ -24,7 +24,7 @@ import java.util.Set;
 record FaultInjectionContext(
         ProcessCluster cluster,
         ClusterMembers membership,
-        ClusterLinkProxies links,
+        ClusterLinkProxies linkProxies,
         ChaosClientProcesses clients,
         HistoryFileTailer tailer,
         ArgosyClient client,
@@ -44,7 +44,7 @@ record FaultInjectionContext(
 
     /** Returns the IDs of the current members of the Raft group. */
     List<Integer> members() {
-        return membership.get();
+        return membership.replicaIds();
     }
 
     int leader() {
@@ -79,13 +79,13 @@ record FaultInjectionContext(
     /** Allocates an ID for a new replica, and creates the proxies for its network links. */
     int newReplica() {
         int replica = membership.newId();
-        links.add(replica);
+        linkProxies.add(replica);
         return replica;
     }
 
-    void onRemoved(int replica) {
+    void onReplicaRemoved(int replica) {
         membership.remove(replica);
-        links.remove(replica);
+        linkProxies.remove(replica);
     }
 
     FaultControlFile faultControl(int replica) {
@@ -93,7 +93,7 @@ record FaultInjectionContext(
     }
 
     /** Sleeps while a fault is active, long enough for a leader change. */
-    void sustainFault() {
+    void sleepForFaultDuration() {
         PollingWaiter.pause(FAULT_MILLIS_MIN + random.nextInt(3_000));
     }
 

@@ -93,11 +93,11 @@ final class FinalQueueReader implements AutoCloseable {
     /** Returns a callback that reports a message as stored in the queue with the key {@code place}. */
     static Consumer<ReceivedMessage> storedMessageRecorder(int place, ChaosHistoryChecker history) {
         return message -> {
-            OptionalLong id = TestMessageBody.id(message.body());
+            OptionalLong id = TestMessageBody.parseId(message.body());
             history.add(
                     id.isPresent()
                             ? HistoryEvent.foundInQueue(place, message.queueOffset(), id.getAsLong())
-                            : HistoryEvent.corrupt(place, message.queueOffset()));
+                            : HistoryEvent.corruptMessageReceived(place, message.queueOffset()));
         };
     }
 
@@ -138,7 +138,7 @@ final class FinalQueueReader implements AutoCloseable {
         for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS_TOPIC)) {
             long begin = reader.beginningOffset(queue);
             whole &= begin == 0;
-            recordQueue(
+            readQueueIntoHistory(
                     queue,
                     begin,
                     id -> HistoryEvent.delivered(
@@ -173,19 +173,19 @@ final class FinalQueueReader implements AutoCloseable {
     void readDeadLetters() {
         for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
             for (QueueRef queue : queuesOf(DLQ_PREFIX + group.groupName())) {
-                recordQueue(queue, reader.beginningOffset(queue), id -> HistoryEvent.deadLettered(group, id));
+                readQueueIntoHistory(queue, reader.beginningOffset(queue), id -> HistoryEvent.deadLettered(group, id));
             }
         }
     }
 
     /** Reads the queue to its end, and reports an event for each message with an intact body. */
-    private void recordQueue(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
+    private void readQueueIntoHistory(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
         LongConsumer add = id -> history.add(fact.apply(id));
         readToEnd(
                 reader,
                 queue,
                 from,
-                message -> TestMessageBody.id(message.body()).ifPresent(add));
+                message -> TestMessageBody.parseId(message.body()).ifPresent(add));
     }
 
     @Override

@@ -29,13 +29,14 @@ final class LeaderElectionMonitor implements AutoCloseable {
     }
 
     private void poll() {
-        long now = members.get().stream().mapToLong(cluster::term).max().orElse(0);
+        long now = members.replicaIds().stream().mapToLong(cluster::term).max().orElse(0);
         long nanos = System.nanoTime();
         if (now > term) {
             term = now;
             history.onLeaderChanged(lastPollNanos);
             history.onFaultPeriod(
-                    lastPollNanos - ChaosRunExecutor.IN_FLIGHT_NANOS, nanos + ChaosRunExecutor.IN_FLIGHT_NANOS);
+                    lastPollNanos - ChaosRunExecutor.RESPONSE_DELAY_NANOS_MAX,
+                    nanos + ChaosRunExecutor.RESPONSE_DELAY_NANOS_MAX);
         }
         lastPollNanos = nanos;
     }

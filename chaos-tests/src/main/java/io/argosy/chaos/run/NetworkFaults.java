@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 final class NetworkFaults {
 
     private static final long LATENCY_MILLIS = 50;
-    private static final long BANDWIDTH_BYTES = 200_000;
+    private static final long THROTTLED_BYTES_PER_SECOND = 200_000;
 
     static final ChaosFault ISOLATE_LEADER =
             new ChaosFault("the leader reaches no replica, and none reaches it", NETWORK, context -> {
@@ -21,20 +21,20 @@ final class NetworkFaults {
                         context,
                         leader,
                         concat(
-                                context.links().directionsToReplica(leader),
-                                context.links().directionsFromReplica(leader)));
+                                context.linkProxies().directionsToReplica(leader),
+                                context.linkProxies().directionsFromReplica(leader)));
             });
 
     static final ChaosFault BLOCK_LEADER_INBOUND =
             new ChaosFault("nothing reaches the leader, what it sends arrives", NETWORK, context -> {
                 int leader = context.leader();
-                partition(context, leader, context.links().directionsToReplica(leader));
+                partition(context, leader, context.linkProxies().directionsToReplica(leader));
             });
 
     static final ChaosFault BLOCK_LEADER_OUTBOUND =
             new ChaosFault("nothing that the leader sends to replicas arrives", NETWORK, context -> {
                 int leader = context.leader();
-                partition(context, leader, context.links().directionsFromReplica(leader));
+                partition(context, leader, context.linkProxies().directionsFromReplica(leader));
             });
 
     static final ChaosFault BRIDGE_PARTITION =
@@ -46,21 +46,21 @@ final class NetworkFaults {
                 // rarely
                 // talk to each other.
                 List<Direction> directions = concat(
-                        context.links().directionsBetween(one, other),
-                        context.links().directionsBetween(other, one));
+                        context.linkProxies().trafficDirectionsBetween(one, other),
+                        context.linkProxies().trafficDirectionsBetween(other, one));
                 directions.forEach(Direction::block);
-                context.sustainFault();
+                context.sleepForFaultDuration();
                 directions.forEach(Direction::heal);
             });
 
     static final ChaosFault RESET_CLIENTS = new ChaosFault("all connections of clients break", NETWORK, context -> {
-        if (context.links().resetClientConnections() == 0) {
+        if (context.linkProxies().resetClientConnections() == 0) {
             throw new IneffectiveFaultException("no client was connected");
         }
     });
 
     static final ChaosFault RESET_PEERS = new ChaosFault("all connections between replicas break", NETWORK, context -> {
-        if (context.links().resetPeerConnections() == 0) {
+        if (context.linkProxies().resetPeerConnections() == 0) {
             throw new IneffectiveFaultException("no replicas were connected");
         }
     });
@@ -68,10 +68,10 @@ final class NetworkFaults {
     static final ChaosFault REFUSE_CLIENTS =
             new ChaosFault("clients lose the leader and cannot connect to it again", NETWORK, context -> {
                 int leader = context.leader();
-                long ignored = context.links().rejectClients(leader, true);
-                context.links().resetClientConnections();
-                context.sustainFault();
-                if (context.links().rejectClients(leader, false) == 0) {
+                long ignored = context.linkProxies().rejectClients(leader, true);
+                context.linkProxies().resetClientConnections();
+                context.sleepForFaultDuration();
+                if (context.linkProxies().rejectClients(leader, false) == 0) {
                     throw new IneffectiveFaultException("no client tried");
                 }
             });
@@ -79,20 +79,21 @@ final class NetworkFaults {
     static final ChaosFault DELAY_CLIENTS = new ChaosFault(
             "clients are 50 ms further away",
             NETWORK,
-            context -> degrade(context, context.links().clientDirections(), way -> way.delay(LATENCY_MILLIS)));
+            context -> degradeLinks(
+                    context, context.linkProxies().clientTrafficDirections(), way -> way.delay(LATENCY_MILLIS)));
 
     static final ChaosFault THROTTLE_PEERS = new ChaosFault(
             "a follower is reached with 200 kB/s",
             NETWORK,
-            context -> degrade(
+            context -> degradeLinks(
                     context,
-                    context.links().directionsToReplica(context.follower()),
-                    way -> way.throttle(BANDWIDTH_BYTES)));
+                    context.linkProxies().directionsToReplica(context.follower()),
+                    way -> way.throttle(THROTTLED_BYTES_PER_SECOND)));
 
     static final ChaosFault HALF_OPEN_CONNECTIONS =
             new ChaosFault("a killed follower leaves its connections half-open", NETWORK, context -> {
                 int follower = context.follower();
-                List<Direction> directions = context.links().directionsFromReplica(follower);
+                List<Direction> directions = context.linkProxies().directionsFromReplica(follower);
                 directions.forEach(Direction::makeHalfOpen);
                 context.cluster().kill(follower);
                 PollingWaiter.pause(2_000);
@@ -108,21 +109,23 @@ final class NetworkFaults {
     private static void partition(FaultInjectionContext context, int leader, List<Direction> directions) {
         directions.forEach(Direction::block);
         try {
-            context.sustainFault();
+            context.sleepForFaultDuration();
             context.requireLeaderChange(leader);
         } finally {
             heal(directions);
         }
     }
 
-    private static void degrade(FaultInjectionContext context, List<Direction> directions, Consumer<Direction> how) {
+    private static void degradeLinks(
+            FaultInjectionContext context, List<Direction> directions, Consumer<Direction> how) {
         directions.forEach(how);
-        context.sustainFault();
+        context.sleepForFaultDuration();
         heal(directions);
     }
 
     private static void heal(List<Direction> directions) {
-        long hindered = directions.stream().mapToLong(Direction::affectedBytes).sum();
+        long hindered =
+                directions.stream().mapToLong(Direction::bytesAffectedByFault).sum();
         directions.forEach(Direction::heal);
         if (hindered == 0) {
             throw new IneffectiveFaultException("no byte was held up");

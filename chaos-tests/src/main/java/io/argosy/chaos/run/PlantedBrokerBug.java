@@ -48,7 +48,7 @@ record PlantedBrokerBug(
     boolean isFoundBy(ChaosRunResult outcome) {
         return expectedViolation
                 .map(anomaly -> outcome.anomalies().count(anomaly) > 0)
-                .orElse(!outcome.logsEqual());
+                .orElse(!outcome.replicaLogsEqual());
     }
 
     static Optional<PlantedBrokerBug> find(Path home, String name) throws IOException {

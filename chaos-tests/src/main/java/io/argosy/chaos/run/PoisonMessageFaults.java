@@ -94,7 +94,7 @@ final class PoisonMessageFaults {
             for (QueueRef queue :
                     context.client().queues(ChaosConsumerGroup.STUCK.topic().topicName())) {
                 long unused = FinalQueueReader.readToEnd(reader, queue, reader.beginningOffset(queue), message -> {
-                    if (TestMessageBody.id(message.body()).equals(OptionalLong.of(id))) {
+                    if (TestMessageBody.parseId(message.body()).equals(OptionalLong.of(id))) {
                         found.add(message);
                     }
                 });

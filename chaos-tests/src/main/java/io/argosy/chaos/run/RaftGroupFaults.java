@@ -46,8 +46,8 @@ final class RaftGroupFaults {
                 int added = addReplica(context);
                 context.cluster().pause(frozen);
                 try {
-                    context.cluster().remove(leader);
-                    context.onRemoved(leader);
+                    context.cluster().removeReplica(leader);
+                    context.onReplicaRemoved(leader);
                 } finally {
                     context.cluster().resume(frozen);
                 }
@@ -62,23 +62,23 @@ final class RaftGroupFaults {
                 context.cluster().restart(leader);
                 context.awaitReady(leader);
                 int removed = context.followers(added).get(0);
-                context.cluster().remove(removed);
-                context.onRemoved(removed);
+                context.cluster().removeReplica(removed);
+                context.onReplicaRemoved(removed);
             });
 
     private RaftGroupFaults() {}
 
     private static int addReplica(FaultInjectionContext context) {
         int added = context.newReplica();
-        context.cluster().add(added);
+        context.cluster().addReplica(added);
         context.membership().add(added);
         return added;
     }
 
     private static void replaceReplica(FaultInjectionContext context, int old) {
         int added = context.newReplica();
-        context.cluster().replace(old, added);
-        context.onRemoved(old);
+        context.cluster().replaceReplica(old, added);
+        context.onReplicaRemoved(old);
         context.membership().add(added);
     }
 

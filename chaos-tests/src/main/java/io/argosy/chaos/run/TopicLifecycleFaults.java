@@ -32,7 +32,7 @@ final class TopicLifecycleFaults {
     }
 
     private void run(FaultInjectionContext context) {
-        int place = ChaosTopic.temporaryQueueKey(topicGeneration++);
+        int place = ChaosTopic.temporaryTopicQueueKey(topicGeneration++);
         ChaosHistoryChecker history = context.tailer().history();
         context.cluster().runCli("topic", "create", TOPIC, "--queues", "1");
         ArgosyClient client = context.client();

@@ -13,12 +13,12 @@ import java.util.TreeMap;
  */
 final class MessageTracker {
 
-    private static final int PAGE_BITS = 4096;
+    private static final int MESSAGES_PER_BIT_SET = 4096;
 
     private final String topic;
     private final boolean hasConsumer;
     private final long[] highestNumberByOrderKey;
-    private final Map<Long, BitSet> unconsumedPages = new HashMap<>();
+    private final Map<Long, BitSet> unconsumedMessageBitSets = new HashMap<>();
     private final Map<String, Anomaly> anomalies = new TreeMap<>();
     private long sentCount;
     private long ackedCount;
@@ -42,9 +42,9 @@ final class MessageTracker {
     /** Returns the number of the next message. Call this before sending the message. */
     synchronized long beginSend() {
         if (hasConsumer) {
-            unconsumedPages
-                    .computeIfAbsent(sentCount / PAGE_BITS, page -> new BitSet())
-                    .set((int) (sentCount % PAGE_BITS));
+            unconsumedMessageBitSets
+                    .computeIfAbsent(sentCount / MESSAGES_PER_BIT_SET, page -> new BitSet())
+                    .set((int) (sentCount % MESSAGES_PER_BIT_SET));
         }
         return sentCount++;
     }
@@ -92,14 +92,14 @@ final class MessageTracker {
     }
 
     private boolean removeFromUnconsumed(long number) {
-        BitSet page = unconsumedPages.get(number / PAGE_BITS);
-        int bit = (int) (number % PAGE_BITS);
+        BitSet page = unconsumedMessageBitSets.get(number / MESSAGES_PER_BIT_SET);
+        int bit = (int) (number % MESSAGES_PER_BIT_SET);
         if (page == null || !page.get(bit)) {
             return false;
         }
         page.clear(bit);
         if (page.isEmpty()) {
-            unconsumedPages.remove(number / PAGE_BITS);
+            unconsumedMessageBitSets.remove(number / MESSAGES_PER_BIT_SET);
         }
         return true;
     }
@@ -116,11 +116,13 @@ final class MessageTracker {
     }
 
     synchronized long backlog() {
-        return unconsumedPages.values().stream().mapToLong(BitSet::cardinality).sum();
+        return unconsumedMessageBitSets.values().stream()
+                .mapToLong(BitSet::cardinality)
+                .sum();
     }
 
     synchronized boolean isComplete() {
-        return ackedCount + failedSends == sentCount && unconsumedPages.isEmpty();
+        return ackedCount + failedSends == sentCount && unconsumedMessageBitSets.isEmpty();
     }
 
     /** Returns the violations. Call this after the consumer has had time to catch up. */

@@ -21,14 +21,15 @@ record ReplicaSample(
         double peakHeapMib,
         double jvmPauseMillis) {
 
-    private static final Pattern REJECTED_SENDS = Pattern.compile("argosy_refused_total.*method=\"(Produce|\\w*Send)");
+    private static final Pattern REJECTED_SENDS_METRIC =
+            Pattern.compile("argosy_refused_total.*method=\"(Produce|\\w*Send)");
 
     double metric(String series) {
         return Objects.requireNonNull(metrics.get(series), () -> "the broker does not export " + series);
     }
 
     /** Returns the series that begin with the pattern and are above 0. */
-    Map<String, Double> positiveSeries(Pattern series) {
+    Map<String, Double> positiveMetricsMatching(Pattern series) {
         Map<String, Double> found = new TreeMap<>(metrics);
         found.entrySet()
                 .removeIf(entry ->
@@ -38,7 +39,7 @@ record ReplicaSample(
 
     /** Excludes the response with which a follower redirects a new producer to the leader. */
     Map<String, Double> rejectedSends() {
-        Map<String, Double> rejected = positiveSeries(REJECTED_SENDS);
+        Map<String, Double> rejected = positiveMetricsMatching(REJECTED_SENDS_METRIC);
         rejected.remove("argosy_refused_total{method=\"Produce\",reason=\"HA_NOT_AVAILABLE\"}");
         return rejected;
     }

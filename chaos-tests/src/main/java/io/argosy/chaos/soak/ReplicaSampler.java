@@ -27,7 +27,7 @@ final class ReplicaSampler {
     private final int replica;
     private final String pid;
     private final Map<String, Double> metrics = new HashMap<>();
-    private long logPosition;
+    private long gcLogReadPosition;
     private double heapMib;
     private double peakHeapMib;
 
@@ -58,7 +58,7 @@ final class ReplicaSampler {
                     .forEach(result -> metrics.put(result.group(1).intern(), Double.valueOf(result.group(2))));
             return !text.isEmpty() || anonymousMib == 0 || !Files.exists(status);
         });
-        String log = newLogLines();
+        String log = readNewGcLogLines();
         heapMib = matchedValues(GC_HEAP_PATTERN, 2, log).min().orElse(heapMib);
         peakHeapMib = matchedValues(GC_HEAP_PATTERN, 1, log).reduce(peakHeapMib, Math::max);
         double pauseMillis = matchedValues(JVM_PAUSE_PATTERN, 1, log).max().orElse(0) / 1e6;
@@ -67,7 +67,7 @@ final class ReplicaSampler {
 
     /** Forces a full collection and returns the heap use after it. The pause can cause an election. */
     double liveHeapMib() throws IOException, InterruptedException {
-        newLogLines();
+        readNewGcLogLines();
         Process jcmd = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), pid, "GC.run")
                 .redirectErrorStream(true)
@@ -79,16 +79,16 @@ final class ReplicaSampler {
         StringBuilder log = new StringBuilder();
         PollingWaiter.await(
                 "the GC log of replica " + replica,
-                () -> GC_HEAP_PATTERN.matcher(log.append(newLogLines())).find());
+                () -> GC_HEAP_PATTERN.matcher(log.append(readNewGcLogLines())).find());
         return matchedValues(GC_HEAP_PATTERN, 2, log).min().orElseThrow();
     }
 
-    private String newLogLines() throws IOException {
+    private String readNewGcLogLines() throws IOException {
         try (InputStream in = Files.newInputStream(cluster.directory().resolve("logs/gc-" + pid + ".log"))) {
-            in.skipNBytes(logPosition);
+            in.skipNBytes(gcLogReadPosition);
             String text = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
             int end = text.lastIndexOf('\n') + 1;
-            logPosition += end;
+            gcLogReadPosition += end;
             return text.substring(0, end);
         }
     }

@@ -81,7 +81,7 @@ public final class Soak implements Callable<Integer> {
         try (cluster) {
             cluster.start();
             cluster.runCli("backup", "enable", "--window=1m");
-            for (int replica = 1; replica <= cluster.nodes(); replica++) {
+            for (int replica = 1; replica <= cluster.replicaCount(); replica++) {
                 samplers.add(new ReplicaSampler(cluster, replica));
             }
             SoakClients clients = new SoakClients(cluster);
@@ -103,7 +103,7 @@ public final class Soak implements Callable<Integer> {
             return 1;
         }
         RunDirectoryCleaner.delete(backup);
-        IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::wipe);
+        IntStream.rangeClosed(1, cluster.replicaCount()).forEach(cluster::wipeData);
         System.out.println("PASSED");
         return 0;
     }
@@ -129,7 +129,7 @@ public final class Soak implements Callable<Integer> {
                 PollingWaiter.pause(20);
                 seconds = (System.nanoTime() - startNanos) / 1e9;
             }
-            Histogram interval = clients.takeLatencyMicros();
+            Histogram interval = clients.takeLatencyHistogram();
             if (begin >= warmUpSeconds) {
                 latencyMicros.add(interval);
             }

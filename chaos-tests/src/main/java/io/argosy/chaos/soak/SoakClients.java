@@ -38,7 +38,7 @@ final class SoakClients {
     private static final int BODY_BYTES = 1024;
 
     /** The number of ordering keys in the ordered load of {@code ClassicProgram}. The gRPC producer uses as many. */
-    private static final int ORDER_KEYS = 4;
+    private static final int ORDERING_KEY_COUNT = 4;
 
     /** The pause between two sends of the low-rate producers. */
     private static final int PAUSE_MILLIS = 25;
@@ -73,12 +73,12 @@ final class SoakClients {
     }
 
     /** Returns the latencies of the main topic's sends that were acknowledged since the last call. */
-    Histogram takeLatencyMicros() {
+    Histogram takeLatencyHistogram() {
         return latencyMicros.getIntervalHistogram();
     }
 
     void startArgosyClients() {
-        MessageTracker tracker = createTopic(new MessageTracker("argosy", 0, true), ORDER_KEYS, "normal");
+        MessageTracker tracker = createTopic(new MessageTracker("argosy", 0, true), ORDERING_KEY_COUNT, "normal");
         String topic = tracker.topic();
         resources.push(client.pushConsumer(topic)
                 .subscribe(topic)
@@ -92,7 +92,8 @@ final class SoakClients {
     }
 
     void startGrpcClients() throws ClientException {
-        MessageTracker tracker = createTopic(new MessageTracker("grpc", ORDER_KEYS, true), ORDER_KEYS, "fifo");
+        MessageTracker tracker =
+                createTopic(new MessageTracker("grpc", ORDERING_KEY_COUNT, true), ORDERING_KEY_COUNT, "fifo");
         String topic = tracker.topic();
         var factory = new RocketMqClientFactory(cluster.endpoints(), false, Duration.ofSeconds(30));
         // This consumer ends with the process, because closing it waits for its long polls.
@@ -103,14 +104,15 @@ final class SoakClients {
         var producer = factory.producer(topic);
         sendSequentially(
                 tracker,
-                number ->
-                        producer.send(RocketMqClientFactory.message(topic, "key" + number % ORDER_KEYS, body(number))));
+                number -> producer.send(
+                        RocketMqClientFactory.message(topic, "key" + number % ORDERING_KEY_COUNT, body(number))));
     }
 
     /** Starts the remoting client in its own small JVM, because its libraries conflict with those of this process. */
     void startRemotingClients(Path home) throws IOException {
-        MessageTracker tracker = createTopic(new MessageTracker("remoting", ORDER_KEYS, true), ORDER_KEYS, "normal");
-        Process process = RemotingProgramCommand.of(
+        MessageTracker tracker =
+                createTopic(new MessageTracker("remoting", ORDERING_KEY_COUNT, true), ORDERING_KEY_COUNT, "normal");
+        Process process = RemotingProgramCommand.processBuilder(
                         home, cluster.directory(), cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS)
                 .redirectError(
                         cluster.directory().resolve("logs/remoting-client.log").toFile())

@@ -9,12 +9,12 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /** Decides from the samples whether the cluster stayed healthy. The first sample precedes the main load. */
-record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
+record SoakRules(int warmUpSeconds, int rate, int logTrimCountMin) {
 
-    private static final double RATE_FRACTION_MIN = 0.98;
+    private static final double TARGET_RATE_FRACTION_MIN = 0.98;
     private static final int BACKUP_LAG_SECONDS_MAX = 30;
     private static final int BACKUP_STATE_ARCHIVING = 2;
-    private static final Pattern ROLE_CHANGES = Pattern.compile("argosy_raft_(step_downs|elections)_total");
+    private static final Pattern RAFT_ROLE_CHANGE_METRICS = Pattern.compile("argosy_raft_(step_downs|elections)_total");
 
     /** Returns the samples of the intervals that began after the warm-up. */
     List<SoakSample> samplesAfterWarmUp(List<SoakSample> samples) {
@@ -61,14 +61,14 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
             }
             if (replica.metric("argosy_raft_term") > samples.get(0).term()) {
                 found.add(name + " saw a leader change; reasons since its start: "
-                        + replica.positiveSeries(ROLE_CHANGES));
+                        + replica.positiveMetricsMatching(RAFT_ROLE_CHANGE_METRICS));
             }
         }
-        if (meanRate(samples) < rate * RATE_FRACTION_MIN) {
+        if (meanRate(samples) < rate * TARGET_RATE_FRACTION_MIN) {
             found.add("the rate was " + Math.round(meanRate(samples)) + "/s instead of " + rate + "/s");
         }
-        if (trimCount(samples) < trimsMin) {
-            found.add("too few trims: " + trimCount(samples) + " instead of " + trimsMin);
+        if (trimCount(samples) < logTrimCountMin) {
+            found.add("too few trims: " + trimCount(samples) + " instead of " + logTrimCountMin);
         }
         List<SoakSample> measured = samplesAfterWarmUp(samples);
         for (String topic : samples.get(0).completedMessageCounts().keySet()) {
@@ -89,7 +89,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
                 .ifPresent(first ->
                         found.add("the backup lagged or failed at " + Math.round(first.elapsedSeconds()) + " s: "
                                 + first.replicas().stream()
-                                        .map(sample -> sample.positiveSeries(Pattern.compile("argosy_backup")))
+                                        .map(sample -> sample.positiveMetricsMatching(Pattern.compile("argosy_backup")))
                                         .toList()));
         return found;
     }

@@ -72,7 +72,7 @@ final class ChartControlPlaneIT {
     }
 
     private void createNamespaceNodesAndVolumes() throws Exception {
-        api.call("POST", "/api/v1/namespaces", """
+        api.requestExpectingSuccess("POST", "/api/v1/namespaces", """
                 metadata:
                   name: mq
                   labels:
@@ -80,14 +80,15 @@ final class ChartControlPlaneIT {
                     pod-security.kubernetes.io/warn: restricted
                 """);
         for (String node : NODES) {
-            api.call("POST", "/api/v1/nodes", """
+            api.requestExpectingSuccess(
+                    "POST", "/api/v1/nodes", """
                     metadata:
                       name: %1$s
                       labels: {kubernetes.io/hostname: %1$s, topology.kubernetes.io/zone: %2$s}
                     status:
                       capacity: {cpu: "%3$s", memory: %3$s0Gi, pods: "100"}
                     """.formatted(node, node.charAt(0), node.startsWith("a") ? 64 : 2));
-            api.call("POST", "/api/v1/persistentvolumes", """
+            api.requestExpectingSuccess("POST", "/api/v1/persistentvolumes", """
                     metadata: {name: %1$s}
                     spec:
                       capacity: {storage: 100Gi}
@@ -140,7 +141,7 @@ final class ChartControlPlaneIT {
 
     private void assertVolumeResizesWithoutRestart() throws Exception {
         deletedBrokers.clear();
-        api.call("DELETE", STATEFUL_SET, "propagationPolicy: Orphan");
+        api.requestExpectingSuccess("DELETE", STATEFUL_SET, "propagationPolicy: Orphan");
         actAsKubeletUntil(() -> api.request("GET", STATEFUL_SET, "").statusCode() == 404);
 
         upgrade("broker.storage.size=90Gi").assertSucceeded();
@@ -161,12 +162,13 @@ final class ChartControlPlaneIT {
 
     private void assertLostVolumeGetsNewClaim() throws Exception {
         String claim = CORE_API_PATH + "/persistentvolumeclaims/data-argosy-g1-1";
-        JsonNode lost = api.call("DELETE", claim, "").at("/spec/volumeName");
-        api.call("DELETE", CORE_API_PATH + "/pods/argosy-g1-1", "");
+        JsonNode lost = api.requestExpectingSuccess("DELETE", claim, "").at("/spec/volumeName");
+        api.requestExpectingSuccess("DELETE", CORE_API_PATH + "/pods/argosy-g1-1", "");
 
         actAsKubeletUntil(() -> deletedBrokers.contains("argosy-g1-1") && isRolledOut(3));
 
-        assertThat(api.call("GET", claim, "").at("/spec/volumeName")).isNotEqualTo(lost);
+        assertThat(api.requestExpectingSuccess("GET", claim, "").at("/spec/volumeName"))
+                .isNotEqualTo(lost);
     }
 
     private void assertReplicasSpreadOverNodesAndZones() throws Exception {
@@ -185,7 +187,7 @@ final class ChartControlPlaneIT {
         upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}").assertSucceeded();
 
         actAsKubeletUntil(() -> api.list(BROKER_PODS_PATH).isEmpty()
-                && isReady(api.call("GET", CORE_API_PATH + "/pods/argosy-g1-0-recovery", "")));
+                && isReady(api.requestExpectingSuccess("GET", CORE_API_PATH + "/pods/argosy-g1-0-recovery", "")));
 
         upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null").assertSucceeded();
         awaitRollout(5);
@@ -250,7 +252,7 @@ final class ChartControlPlaneIT {
     }
 
     private boolean isRolledOut(int replicas) throws Exception {
-        JsonNode set = api.call("GET", STATEFUL_SET, "");
+        JsonNode set = api.requestExpectingSuccess("GET", STATEFUL_SET, "");
         List<JsonNode> pods = api.list(BROKER_PODS_PATH);
         return set.at("/status/observedGeneration").equals(set.at("/metadata/generation"))
                 && pods.size() == replicas

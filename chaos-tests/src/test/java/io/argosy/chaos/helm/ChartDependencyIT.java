@@ -40,7 +40,7 @@ final class ChartDependencyIT {
     }
 
     @Test
-    void defaultsCanBeRemovedWithoutNullAndAChartAliasKeepsResourceNames() throws Exception {
+    void aliasedSubchartKeepsResourceNamesAndEmptyValuesRemoveDefaults() throws Exception {
         Manifests rendered = Manifests.parse(render("""
                 first:
                   podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: "", seccompProfile: {type: ""}}
@@ -59,7 +59,7 @@ final class ChartDependencyIT {
     }
 
     @Test
-    void twoSubchartsShareGlobalValuesButNoNameSelectorOrPrometheusJob() throws Exception {
+    void twoSubchartsShareGlobalValuesButHaveDistinctNamesAndSelectors() throws Exception {
         Manifests rendered = Manifests.parse(render("""
                 global: {imageRegistry: mirror.example.com, imagePullSecrets: [a, {name: b}], unknown: 1}
                 first:
@@ -101,7 +101,7 @@ final class ChartDependencyIT {
     }
 
     @Test
-    void templatesOfTheParentKeepTheNamesOfAnExistingReleaseAndBreakNoSelector() throws Exception {
+    void parentChartTemplateOverridesPreserveResourceNamesAndSelectors() throws Exception {
         // "helm create argosy" defines templates with these names.
         Manifests rendered = Manifests.parse(render("""
                 first: {image: {repository: "argosy:1@sha256", tag: abc}}

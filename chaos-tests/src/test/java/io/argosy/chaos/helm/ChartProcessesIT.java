@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ChartProcessesIT {
 
     /** Spares a busy test machine the optimizing compiler and needless elections. */
-    private static final String VALUES = """
+    private static final String HELM_VALUES = """
             broker:
               javaOptions: -XX:TieredStopAtLevel=1
               config:
@@ -49,11 +49,11 @@ final class ChartProcessesIT {
     private Path directory;
     private Helm helm;
     private PodRunner cluster;
-    private String settings = "groups.g1.bootstrapAt=" + Instant.now();
+    private String helmSetValues = "groups.g1.bootstrapAt=" + Instant.now();
 
     @BeforeAll
     static void requireTools() throws Exception {
-        Programs.require("helm", "helm");
+        Programs.findProgramOrSkipTest("helm", "helm");
         PodRunner.assumeSupported();
     }
 
@@ -74,7 +74,7 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void lostVolumeIsReplacedAndASecondGroupIsAddedBehindSharedAddressesWithTls() throws Exception {
+    void tlsClusterSurvivesVolumeLossAndAddingASecondBrokerGroup() throws Exception {
         createCertificate();
         upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.caEntry=tls.crt,tls.required=true");
         Load load = new Load();
@@ -133,7 +133,7 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void manuallyBootstrappedGroupLosesTwoVolumesAndIsRecoveredInTheRecoveryPod() throws Exception {
+    void recoveryPodRecoversABrokerGroupThatLostTwoVolumes() throws Exception {
         cluster.scale(render("namesrv.replicas=1,groups.g1.bootstrapAt="));
         await().atMost(Duration.ofMinutes(2))
                 .untilAsserted(() -> runCli("argosy-g1-0", "raft bootstrap --admin argosy-g1-0:10913")
@@ -160,7 +160,7 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void fencedGroupIsUpdatedPodByPodAndThenRequiresAuthentication() throws Exception {
+    void rollingUpdateOfAFencedBrokerGroupCompletesAndEnforcesAuthentication() throws Exception {
         upgrade("namesrv.replicas=1,broker.config.client.openTo=this-machine,broker.config.backup.url=file:/backup,"
                 + "broker.volumes[0].name=backup,broker.volumes[0].persistentVolumeClaim.claimName=backup,"
                 + "broker.volumeMounts[0].name=backup,broker.volumeMounts[0].mountPath=/backup");
@@ -231,8 +231,8 @@ final class ChartProcessesIT {
 
     /** Renders the values so far, and additional values in the syntax of {@code --set}. */
     private Manifests render(String values) throws Exception {
-        settings += values.isEmpty() ? "" : "," + values;
-        return Manifests.parse(helm.runWithValues(VALUES, "template", "argosy", Helm.CHART, "--set", settings)
+        helmSetValues += values.isEmpty() ? "" : "," + values;
+        return Manifests.parse(helm.runWithValues(HELM_VALUES, "template", "argosy", Helm.CHART, "--set", helmSetValues)
                 .assertSucceeded());
     }
 

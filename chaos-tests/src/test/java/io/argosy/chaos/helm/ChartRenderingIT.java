@@ -24,15 +24,15 @@ final class ChartRenderingIT {
 
     private Path directory;
     private Helm helm;
-    private Manifests defaults;
-    private Manifests withAllOptions;
+    private Manifests defaultManifests;
+    private Manifests manifestsWithAllOptions;
 
     @BeforeAll
     void render(@TempDir Path temporary) throws Exception {
         directory = temporary;
         helm = new Helm(directory);
-        defaults = helm.render("");
-        withAllOptions = helm.render(Files.readString(ALL_OPTIONS_FILE));
+        defaultManifests = helm.render("");
+        manifestsWithAllOptions = helm.render(Files.readString(ALL_OPTIONS_FILE));
     }
 
     @Test
@@ -45,14 +45,16 @@ final class ChartRenderingIT {
                 .get("appVersion")
                 .asText();
         assertThat(Files.readString(Programs.HOME.resolve("pom.xml"))).contains("\n  <version>" + version + "<");
-        assertThat(container(defaults, "argosy-g1").get("image").asText()).isEqualTo("argosy:" + version);
+        assertThat(container(defaultManifests, "argosy-g1").get("image").asText())
+                .isEqualTo("argosy:" + version);
     }
 
     @Test
     void defaultsNeedNoCustomResourceAndGenerateNoSecretOrBootstrapTime() {
-        assertThat(defaults.resources().stream().map(node -> node.get("kind").asText()))
+        assertThat(defaultManifests.resources().stream()
+                        .map(node -> node.get("kind").asText()))
                 .containsOnly("StatefulSet", "Service", "PodDisruptionBudget", "NetworkPolicy");
-        assertThat(defaults.configFile("argosy-g1"))
+        assertThat(defaultManifests.configFile("argosy-g1"))
                 .contains("client.openTo: users")
                 .doesNotContain("bootstrap");
     }
@@ -64,7 +66,7 @@ final class ChartRenderingIT {
         assertThat(hosts).hasSize(5);
         for (int ordinal = 0; ordinal < hosts.size(); ordinal++) {
             String pod = "argosy-five-" + ordinal;
-            JsonNode service = withAllOptions.get("Service", pod).get("spec");
+            JsonNode service = manifestsWithAllOptions.get("Service", pod).get("spec");
             assertThat(hosts.get(ordinal)).isEqualTo(pod + ".mq.svc");
             assertThat(service.get("publishNotReadyAddresses").asBoolean()).isTrue();
             assertText(service, "/selector/statefulset.kubernetes.io~1pod-name", pod);
@@ -79,19 +81,23 @@ final class ChartRenderingIT {
         Files.move(tls.resolve("server-mq.pem"), tls.resolve("tls.crt"));
         Files.move(tls.resolve("server-mq.key"), tls.resolve("tls.key"));
 
-        assertThat(runConfigCheck(defaults, "argosy-g1", "broker")).contains("argosy-g1-2.mq.svc");
-        assertThat(runConfigCheck(withAllOptions, "argosy-g1", "broker"))
+        assertThat(runConfigCheck(defaultManifests, "argosy-g1", "broker")).contains("argosy-g1-2.mq.svc");
+        assertThat(runConfigCheck(manifestsWithAllOptions, "argosy-g1", "broker"))
                 .contains("2027-01-15T09:00:00Z", "argosy-g1.mq.svc:10911");
-        assertThat(runConfigCheck(withAllOptions, "argosy-one", "broker")).contains("192.0.2.1:443");
-        assertThat(runConfigCheck(withAllOptions, "argosy-five", "broker")).contains("mq{slot}.example.com");
-        assertThat(runConfigCheck(withAllOptions, "argosy-namesrv", "namesrv")).contains("3m");
+        assertThat(runConfigCheck(manifestsWithAllOptions, "argosy-one", "broker"))
+                .contains("192.0.2.1:443");
+        assertThat(runConfigCheck(manifestsWithAllOptions, "argosy-five", "broker"))
+                .contains("mq{slot}.example.com");
+        assertThat(runConfigCheck(manifestsWithAllOptions, "argosy-namesrv", "namesrv"))
+                .contains("3m");
     }
 
     @Test
-    void brokerGroupOverridesTheDefaultsInNestedOrDottedFormEvenWithEmptyValues() {
-        assertThat(withAllOptions.configFile("argosy-g1"))
+    void perBrokerGroupValuesOverrideTheChartDefaults() {
+        assertThat(manifestsWithAllOptions.configFile("argosy-g1"))
                 .contains("raft.maxBytes: 5GiB", "topic.autoCreate: true", "client.connectionsPerAddress: 1000000");
-        assertThat(withAllOptions.configFile("argosy-one")).contains("raft.maxBytes: 1GiB", "topic.autoCreate: false");
+        assertThat(manifestsWithAllOptions.configFile("argosy-one"))
+                .contains("raft.maxBytes: 1GiB", "topic.autoCreate: false");
         assertText(spec("argosy-g1"), "/volumeClaimTemplates/0/spec/storageClassName", "fast");
         assertThat(spec("argosy-one").at("/volumeClaimTemplates/0/spec"))
                 .isEqualTo(parseYaml("{accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}"));
@@ -100,7 +106,7 @@ final class ChartRenderingIT {
 
     @Test
     void replicaDrainsWithinItsGracePeriodUnlessItIsTheOnlyReplica() {
-        JsonNode broker = container(withAllOptions, "argosy-g1");
+        JsonNode broker = container(manifestsWithAllOptions, "argosy-g1");
 
         assertThat(texts(broker.at("/lifecycle/preStop/exec/command")))
                 .startsWith("argosy", "raft", "drain")
@@ -108,7 +114,8 @@ final class ChartRenderingIT {
         JsonNode gracePeriod = spec("argosy-g1").at("/template/spec/terminationGracePeriodSeconds");
         assertThat(gracePeriod.asInt()).isEqualTo(180);
         assertThat(broker.at("/resources/limits").has("cpu")).isFalse();
-        assertThat(container(withAllOptions, "argosy-one").has("lifecycle")).isFalse();
+        assertThat(container(manifestsWithAllOptions, "argosy-one").has("lifecycle"))
+                .isFalse();
     }
 
     @Test
@@ -125,18 +132,18 @@ final class ChartRenderingIT {
                 .contains("s3://acme-backup/prod", "2027-01-15T14:05:00Z");
         assertThat(restoring.get("PodDisruptionBudget", "argosy-g1").findValuesAsText("unhealthyPodEvictionPolicy"))
                 .containsExactly("AlwaysAllow");
-        assertThat(defaults.get("PodDisruptionBudget", "argosy-g1").findValues("unhealthyPodEvictionPolicy"))
+        assertThat(defaultManifests.get("PodDisruptionBudget", "argosy-g1").findValues("unhealthyPodEvictionPolicy"))
                 .isEmpty();
     }
 
     @Test
     void externalAddressGetsOneLoadBalancerOrOnePerReplica() {
-        JsonNode third = withAllOptions.get("Service", "argosy-five-2-external");
+        JsonNode third = manifestsWithAllOptions.get("Service", "argosy-five-2-external");
 
-        assertThat(withAllOptions.ofKind("Service"))
+        assertThat(manifestsWithAllOptions.ofKind("Service"))
                 .filteredOn(service -> service.at("/spec/type").asText().equals("LoadBalancer"))
                 .hasSize(1 + 5);
-        assertThat(withAllOptions.get("Service", "argosy-one-external").at("/spec/ports"))
+        assertThat(manifestsWithAllOptions.get("Service", "argosy-one-external").at("/spec/ports"))
                 .isEqualTo(parseYaml("[{name: client, port: 443, targetPort: client, appProtocol: tcp}]"));
         assertThat(third.at("/spec/ports/0/port").asInt()).isEqualTo(10913);
         assertThat(third.at("/spec/publishNotReadyAddresses").asBoolean()).isTrue();
@@ -147,7 +154,8 @@ final class ChartRenderingIT {
 
     @Test
     void certificateCoversEveryAdvertisedHostName() {
-        JsonNode certificate = withAllOptions.get("Certificate", "argosy").get("spec");
+        JsonNode certificate =
+                manifestsWithAllOptions.get("Certificate", "argosy").get("spec");
 
         assertThat(texts(certificate.get("dnsNames")))
                 .containsAll(texts(config("argosy-down").get("hosts")))
@@ -156,13 +164,13 @@ final class ChartRenderingIT {
         assertThat(texts(certificate.get("ipAddresses"))).containsExactly("192.0.2.1");
         assertThat(spec("argosy-g1").findValuesAsText("secretName"))
                 .contains(certificate.get("secretName").asText());
-        assertThat(withAllOptions.get("Deployment", "argosy-console").toString())
+        assertThat(manifestsWithAllOptions.get("Deployment", "argosy-console").toString())
                 .doesNotContain("tls.key");
     }
 
     @Test
     void onlyThePodsOfTheReleaseReachThePeerAdminAndRegistrationPorts() {
-        JsonNode policy = withAllOptions.get("NetworkPolicy", "argosy").get("spec");
+        JsonNode policy = manifestsWithAllOptions.get("NetworkPolicy", "argosy").get("spec");
         List<JsonNode> rules = policy.get("ingress").valueStream().toList();
 
         assertThat(rules.get(0).get("from"))
@@ -176,18 +184,18 @@ final class ChartRenderingIT {
 
     @Test
     void byDefaultOnlyTheNamespaceOfTheReleaseReadsTheMetrics() {
-        assertThat(defaults.get("NetworkPolicy", "argosy").at("/spec/ingress/2/from"))
+        assertThat(defaultManifests.get("NetworkPolicy", "argosy").at("/spec/ingress/2/from"))
                 .isEqualTo(parseYaml("[{podSelector: {}}]"));
     }
 
     @Test
     void fencedReplicaDoesNotBlockARollout() {
-        assertText(container(defaults, "argosy-g1"), "/readinessProbe/httpGet/path", "/readyz?exclude=backup");
+        assertText(container(defaultManifests, "argosy-g1"), "/readinessProbe/httpGet/path", "/readyz?exclude=backup");
     }
 
     @Test
     void serviceMeshIsConfiguredForTcpPassthrough() {
-        assertThat(withAllOptions.ofKind("Service").stream()
+        assertThat(manifestsWithAllOptions.ofKind("Service").stream()
                         .flatMap(service -> service.at("/spec/ports").valueStream()))
                 .filteredOn(port -> !port.path("appProtocol").asText().equals("tcp"))
                 .extracting(port -> port.get("name").asText())
@@ -209,7 +217,7 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void podIsValidWithImageDigestSecretWithoutCaAndEnvOverride() throws Exception {
+    void podSupportsImageDigestsEnvOverridesAndATlsSecretWithoutACa() throws Exception {
         Manifests rendered = helm.render("""
                 image: {repository: "example.com:5000/argosy", tag: "sha256:0123"}
                 tls: {secretName: tls, caEntry: tls.crt}
@@ -228,16 +236,16 @@ final class ChartRenderingIT {
 
     @Test
     void prometheusScrapeJobNameMatchesTheBundledAlerts() throws Exception {
-        JsonNode monitor = withAllOptions.get("ServiceMonitor", "argosy");
+        JsonNode monitor = manifestsWithAllOptions.get("ServiceMonitor", "argosy");
         String shipped = Files.readString(Programs.HOME.resolve("packaging/monitoring/alerts.yaml"));
 
-        assertThat(withAllOptions.get("PrometheusRule", "argosy").get("spec"))
+        assertThat(manifestsWithAllOptions.get("PrometheusRule", "argosy").get("spec"))
                 .isEqualTo(
                         parseYaml(shipped.replace("absent(argosy_up)", "absent(argosy_up{job=\"argosy/mq/argosy\"})")))
                 .isNotEqualTo(parseYaml(shipped));
         assertText(monitor, "/spec/endpoints/0/relabelings/0/replacement", "argosy/mq/argosy");
         assertText(monitor, "/metadata/labels/release", "prometheus");
-        assertThat(withAllOptions.ofKind("Service"))
+        assertThat(manifestsWithAllOptions.ofKind("Service"))
                 .filteredOn(service -> service.at("/metadata/labels")
                         .properties()
                         .containsAll(monitor.at("/spec/selector/matchLabels").properties()))
@@ -246,7 +254,7 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void defaultGroupCanBeOmittedAndOtherReleasesGetOtherNames() throws Exception {
+    void defaultBrokerGroupIsOptionalAndResourceNamesIncludeTheReleaseName() throws Exception {
         String rendered = helm.runWithValues("groups: {g1: null, orders: {}}", "template", "shop", Helm.CHART)
                 .assertSucceeded();
 
@@ -294,11 +302,11 @@ final class ChartRenderingIT {
     }
 
     private JsonNode spec(String statefulSet) {
-        return withAllOptions.get("StatefulSet", statefulSet).get("spec");
+        return manifestsWithAllOptions.get("StatefulSet", statefulSet).get("spec");
     }
 
     private JsonNode config(String statefulSet) {
-        return parseYaml(withAllOptions.configFile(statefulSet));
+        return parseYaml(manifestsWithAllOptions.configFile(statefulSet));
     }
 
     private static JsonNode container(Manifests manifests, String statefulSet) {

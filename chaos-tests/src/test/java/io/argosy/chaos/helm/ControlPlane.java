@@ -96,7 +96,7 @@ final class ControlPlane implements AutoCloseable {
                         () -> !processes.stream().allMatch(Process::isAlive))
                 .ignoreExceptions()
                 .until(() -> {
-                    client = trustingClient(certificate);
+                    client = httpClientTrusting(certificate);
                     return request("GET", "/readyz", "").statusCode() == 200;
                 });
         String kubeconfig = "--kubeconfig=" + kubeconfig();
@@ -122,7 +122,7 @@ final class ControlPlane implements AutoCloseable {
     }
 
     /** Sends a request that must succeed, and returns the response. */
-    JsonNode call(String method, String path, String yaml) throws IOException, InterruptedException {
+    JsonNode requestExpectingSuccess(String method, String path, String yaml) throws IOException, InterruptedException {
         HttpResponse<String> response = request(method, path, yaml);
         assertThat(response.statusCode())
                 .as("%s %s: %s", method, path, response.body())
@@ -131,7 +131,10 @@ final class ControlPlane implements AutoCloseable {
     }
 
     List<JsonNode> list(String path) throws IOException, InterruptedException {
-        return call("GET", path, "").get("items").valueStream().toList();
+        return requestExpectingSuccess("GET", path, "")
+                .get("items")
+                .valueStream()
+                .toList();
     }
 
     @Override
@@ -145,7 +148,8 @@ final class ControlPlane implements AutoCloseable {
     }
 
     private void launch(String program, String... arguments) throws IOException {
-        List<String> command = Programs.concat(List.of(Programs.require("control-plane", program)), arguments);
+        List<String> command =
+                Programs.concat(List.of(Programs.findProgramOrSkipTest("control-plane", program)), arguments);
         processes.push(Programs.start(command, directory.resolve(program + ".log")));
     }
 
@@ -158,7 +162,7 @@ final class ControlPlane implements AutoCloseable {
                 + "\n-----END PRIVATE KEY-----\n";
     }
 
-    private static HttpClient trustingClient(Path certificates) throws IOException, GeneralSecurityException {
+    private static HttpClient httpClientTrusting(Path certificates) throws IOException, GeneralSecurityException {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         try (InputStream in = Files.newInputStream(certificates)) {

@@ -12,7 +12,7 @@ final class Helm {
     static final String CHART = Programs.HOME.resolve("packaging/helm/argosy").toString();
     static final String NAMESPACE = "mq";
 
-    private final String program = Programs.require("helm", "helm");
+    private final String program = Programs.findProgramOrSkipTest("helm", "helm");
     private final Path directory;
     private final Path kubeconfig;
 

@@ -18,7 +18,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class Pod implements AutoCloseable {
 
-    private static final Path SANDBOX = Programs.HOME.resolve("chaos-tests/src/test/resources/helm/pod-sandbox.sh");
+    private static final Path SANDBOX_SCRIPT =
+            Programs.HOME.resolve("chaos-tests/src/test/resources/helm/pod-sandbox.sh");
 
     /** The variables that the image and Kubernetes set. */
     private static final List<String> BASE_ENVIRONMENT = List.of(
@@ -34,7 +35,7 @@ final class Pod implements AutoCloseable {
     private final Namespaces sandbox;
     private final List<Process> processes = new ArrayList<>();
     private String address = "";
-    private String readiness = "not probed";
+    private String lastProbeOutput = "not probed";
     private boolean ready;
 
     /** @param clusterDirectory the directory with {@code secrets/NAME/KEY} and {@code claims/NAME} */
@@ -44,8 +45,9 @@ final class Pod implements AutoCloseable {
         container = manifest.at("/spec/containers/0");
         directory = Files.createTempDirectory(clusterDirectory, name() + "-");
         List<String> command =
-                new ArrayList<>(List.of("unshare", "--net", "--mount", "--uts", "sh", SANDBOX.toString()));
-        command.addAll(List.of(root().toString(), name(), Programs.HOME.toString(), System.getProperty("java.home")));
+                new ArrayList<>(List.of("unshare", "--net", "--mount", "--uts", "sh", SANDBOX_SCRIPT.toString()));
+        command.addAll(
+                List.of(rootDirectory().toString(), name(), Programs.HOME.toString(), System.getProperty("java.home")));
         for (JsonNode mount : container.get("volumeMounts")) {
             command.add(prepareVolume(findByName(manifest.at("/spec/volumes"), mount.get("name")))
                     .toString());
@@ -68,7 +70,7 @@ final class Pod implements AutoCloseable {
     void writeHostsFile(String hosts) throws IOException {
         Path next = Files.writeString(
                 directory.resolve("hosts"), "127.0.0.1 localhost\n" + address + " " + name() + "\n" + hosts);
-        Files.move(next, root().resolve("etc/hosts"), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(next, rootDirectory().resolve("etc/hosts"), StandardCopyOption.ATOMIC_MOVE);
     }
 
     String name() {
@@ -109,7 +111,7 @@ final class Pod implements AutoCloseable {
                 ready ? List.of("readinessProbe") : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
             if (container.has(kind)) {
                 Programs.Result result = network.probe(this, container.get(kind));
-                readiness = kind + ": " + result.out() + result.err();
+                lastProbeOutput = kind + ": " + result.out() + result.err();
                 if (result.exitCode() != 0) {
                     ready = false;
                     return;
@@ -151,10 +153,10 @@ final class Pod implements AutoCloseable {
 
     @Override
     public String toString() {
-        return name() + " (" + readiness.strip() + ")";
+        return name() + " (" + lastProbeOutput.strip() + ")";
     }
 
-    private Path root() {
+    private Path rootDirectory() {
         return directory.resolve("root");
     }
 
@@ -169,7 +171,7 @@ final class Pod implements AutoCloseable {
                 "chroot",
                 "--userspec=" + security.get("runAsUser") + ":" + security.get("runAsGroup"),
                 "--groups=" + security.get("fsGroup"),
-                root().toString(),
+                rootDirectory().toString(),
                 "/bin/sh",
                 "-c",
                 "cd /var/lib/argosy && until [ \"$1\" = -- ]; do export \"$1\"; shift; done; shift; exec \"$@\"",

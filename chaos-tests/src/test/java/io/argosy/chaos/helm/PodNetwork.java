@@ -16,13 +16,13 @@ final class PodNetwork implements AutoCloseable {
 
     private static final String GATEWAY = "10.244.0.1";
 
-    private final Namespaces router;
+    private final Namespaces routerNamespaces;
     private final Map<String, String> serviceAddresses = new TreeMap<>();
     private int lastPodIpSuffix = 1;
-    private String installedRules = "";
+    private String installedNatRules = "";
 
     PodNetwork() throws IOException {
-        router = new Namespaces(List.of(
+        routerNamespaces = new Namespaces(List.of(
                 "unshare",
                 "--net",
                 "--mount",
@@ -36,7 +36,7 @@ final class PodNetwork implements AutoCloseable {
     String connect(Namespaces pod) throws IOException, InterruptedException {
         lastPodIpSuffix++;
         String address = "10.244.0." + lastPodIpSuffix;
-        router.run("""
+        routerNamespaces.run("""
                 link add pod%1$s type veth peer name eth0 netns %2$s
                 address add %3$s peer %4$s dev pod%1$s
                 link set pod%1$s up
@@ -103,9 +103,9 @@ final class PodNetwork implements AutoCloseable {
                   }
                 }
                 """.formatted(String.join("\n", translations), String.join("\n", hairpins));
-        if (!rules.equals(installedRules)) {
-            router.run(rules, "nft", "-f", "-");
-            installedRules = rules;
+        if (!rules.equals(installedNatRules)) {
+            routerNamespaces.run(rules, "nft", "-f", "-");
+            installedNatRules = rules;
         }
     }
 
@@ -114,13 +114,13 @@ final class PodNetwork implements AutoCloseable {
         String url = "http://" + pod.address() + ":" + pod.port(probe.at("/httpGet/port"))
                 + probe.at("/httpGet/path").asText();
         String timeout = probe.get("timeoutSeconds").asText();
-        return Programs.run(
-                router.nsenterCommand("curl", "--noproxy", "*", "-sS", "--fail-with-body", "-m", timeout, url));
+        return Programs.run(routerNamespaces.nsenterCommand(
+                "curl", "--noproxy", "*", "-sS", "--fail-with-body", "-m", timeout, url));
     }
 
     @Override
     public void close() {
-        router.close();
+        routerNamespaces.close();
     }
 
     private String addressOf(JsonNode service) {

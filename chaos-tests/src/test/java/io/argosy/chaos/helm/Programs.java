@@ -38,7 +38,7 @@ final class Programs {
     private Programs() {}
 
     /** Returns a program that {@code scripts/setup-tests.sh TOOL} provides, or skips the test. */
-    static String require(String tool, String program) {
+    static String findProgramOrSkipTest(String tool, String program) {
         Optional<Path> found = Stream.concat(
                         Stream.of(HOME.resolve("target/tools/" + tool + "/bin").toString()),
                         Arrays.stream(System.getenv("PATH").split(File.pathSeparator, -1)))

@@ -63,13 +63,13 @@ class ChaosHistoryCheckerTest {
         }
 
         /** A push consumer begins to work on it. */
-        HistoryBuilder processing(long client, long id, long atMillis) {
+        HistoryBuilder processingStarted(long client, long id, long atMillis) {
             return add(HistoryEvent.delivered(ChaosConsumerGroup.ORDERED, id, 0, atMillis * NANOS_PER_MILLI, atMillis)
                     .withClient(client));
         }
 
-        HistoryBuilder processed(long client, long id, long atMillis) {
-            return add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, id, atMillis * NANOS_PER_MILLI)
+        HistoryBuilder processingEnded(long client, long id, long atMillis) {
+            return add(HistoryEvent.ackStarted(ChaosConsumerGroup.ORDERED, id, atMillis * NANOS_PER_MILLI)
                     .withClient(client));
         }
 
@@ -149,7 +149,7 @@ class ChaosHistoryCheckerTest {
                 badHistory(GuaranteeViolation.PHANTOM, events -> events.foundInQueue(0, 5)),
                 badHistory(GuaranteeViolation.PHANTOM, events -> events.delivered(SIMPLE, 7L << 32, 1, 2)),
                 badHistory(GuaranteeViolation.PHANTOM, events -> events.foundInQueue(0, -7)),
-                badHistory(GuaranteeViolation.CORRUPT, events -> events.add(HistoryEvent.corrupt(0, 3))),
+                badHistory(GuaranteeViolation.CORRUPT, events -> events.add(HistoryEvent.corruptMessageReceived(0, 3))),
                 badHistory(
                         GuaranteeViolation.ABORTED,
                         events -> events.sent(0, ORDERED, 1)
@@ -224,36 +224,40 @@ class ChaosHistoryCheckerTest {
                 badHistory(
                         GuaranteeViolation.OVERTAKEN,
                         events -> events.twoFifoMessages()
-                                .processing(1, 0, 10)
-                                .processing(2, 1, 20)
-                                .processed(2, 1, 21)),
+                                .processingStarted(1, 0, 10)
+                                .processingStarted(2, 1, 20)
+                                .processingEnded(2, 1, 21)),
                 // Two copies of one message, at two consumers and at one.
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        events -> events.twoFifoMessages().processing(1, 0, 10).processing(2, 0, 20)),
+                        events -> events.twoFifoMessages()
+                                .processingStarted(1, 0, 10)
+                                .processingStarted(2, 0, 20)),
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        events -> events.twoFifoMessages().processing(1, 0, 10).processing(1, 0, 20)),
+                        events -> events.twoFifoMessages()
+                                .processingStarted(1, 0, 10)
+                                .processingStarted(1, 0, 20)),
                 // A change of leader forgot that the first one was done, or that a living consumer has it.
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
                         events -> events.twoFifoMessages()
-                                .processing(1, 0, 10)
-                                .processed(1, 0, 11)
-                                .processing(1, 1, 12)
-                                .processing(2, 0, 50_000)),
+                                .processingStarted(1, 0, 10)
+                                .processingEnded(1, 0, 11)
+                                .processingStarted(1, 1, 12)
+                                .processingStarted(2, 0, 50_000)),
                 badHistory(GuaranteeViolation.AT_ONCE, events -> {
-                    events.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 41_000);
+                    events.twoFifoMessages().processingStarted(1, 0, 10_000).processingStarted(2, 0, 41_000);
                     events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
                 }),
                 // A message that was in flight during a fault may be redelivered, but not immediately.
                 badHistory(GuaranteeViolation.AT_ONCE, events -> {
-                    events.twoFifoMessages().processing(1, 0, 13_000).processing(2, 0, 16_000);
+                    events.twoFifoMessages().processingStarted(1, 0, 13_000).processingStarted(2, 0, 16_000);
                     events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
                 }),
                 // A briefly paused client has not disconnected.
                 badHistory(GuaranteeViolation.AT_ONCE, events -> {
-                    events.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 18_000);
+                    events.twoFifoMessages().processingStarted(1, 0, 10_000).processingStarted(2, 0, 18_000);
                     events.history.onClientPaused(1, 11_000 * NANOS_PER_MILLI, 17_000 * NANOS_PER_MILLI);
                 }),
                 // One message group in two queues.
@@ -283,7 +287,7 @@ class ChaosHistoryCheckerTest {
                 badHistory(GuaranteeViolation.AFTER_ACK, events -> {
                     for (int i = 0; i < 200; i++) {
                         events.sent(i, SEQUENCE, i, i, 0).delivered(ChaosConsumerGroup.ORDERED, i, i, i);
-                        events.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * NANOS_PER_MILLI))
+                        events.add(HistoryEvent.ackStarted(ChaosConsumerGroup.ORDERED, i, i * NANOS_PER_MILLI))
                                 .delivered(ChaosConsumerGroup.ORDERED, i, i, i + 60_000);
                     }
                 }),
@@ -365,11 +369,11 @@ class ChaosHistoryCheckerTest {
 
         assertThat(events.history.anomalies().isEmpty()).isTrue();
         assertThat(totals.unknownOutcomes()).isEqualTo(2);
-        assertThat(totals.unknownButStored()).isEqualTo(1);
+        assertThat(totals.storedWithUnknownOutcome()).isEqualTo(1);
     }
 
     @Test
-    void onlyDeletedMessagesThatAConsumerGroupMissedMustBeCounted() {
+    void reportedDeletionCountNeedsToCoverOnlyUnconsumedMessages() {
         HistoryBuilder events = new HistoryBuilder();
 
         events.trimThreeMessages(1);
@@ -392,18 +396,18 @@ class ChaosHistoryCheckerTest {
 
     /** A group had the first one when its part of the log was deleted. The second one is still there. */
     @Test
-    void messageDeletedByRetentionMayBeDeadLetteredAndIsNotAwaited() {
+    void earlyDeadLetteringIsAllowedOnlyForMessagesDeletedByRetention() {
         HistoryBuilder events = historyWithFirstMessageTrimmed()
                 .add(HistoryEvent.deadLettered(SIMPLE, 0))
                 .add(HistoryEvent.deadLettered(SIMPLE, 1));
 
-        assertThat(events.history.outstandingCount(GROUPS)).isZero();
+        assertThat(events.history.outstandingMessageCount(GROUPS)).isZero();
         events.assertViolations(GuaranteeViolation.LETTER_EARLY, 1);
     }
 
     /** It was recalled, delivered all the same, and then the log lost it. */
     @Test
-    void messageDeletedByRetentionIsCheckedByItsDeliveries() {
+    void deliveryOfARecalledMessageIsAViolationEvenAfterALogTrim() {
         HistoryBuilder events = new HistoryBuilder().sent(0, LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
         events.delivered(SIMPLE, 0, 5, 6).normalHistory(1, 1);
         events.history.onTrimmed(0, 1);
@@ -441,9 +445,9 @@ class ChaosHistoryCheckerTest {
         HistoryBuilder events = new HistoryBuilder().sent(0, SEQUENCE, 3, 1, 0).sent(1, SEQUENCE, 3, 2, 0);
         // The first acknowledgement was lost, and the message came again.
         events.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
-                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 0, 5 * NANOS_PER_MILLI));
+                .add(HistoryEvent.ackStarted(ChaosConsumerGroup.ORDERED, 0, 5 * NANOS_PER_MILLI));
         events.delivered(ChaosConsumerGroup.ORDERED, 1, 6, 7)
-                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 1, 8 * NANOS_PER_MILLI))
+                .add(HistoryEvent.ackStarted(ChaosConsumerGroup.ORDERED, 1, 8 * NANOS_PER_MILLI))
                 .delivered(ChaosConsumerGroup.ORDERED, 0, 8, 9)
                 .foundInQueue(0, 0)
                 .foundInQueue(1, 1);
@@ -454,10 +458,10 @@ class ChaosHistoryCheckerTest {
     private static HistoryBuilder duplicateDelivery() {
         return new HistoryBuilder()
                 .twoFifoMessages()
-                .processing(1, 0, 13_000)
-                .processing(2, 0, 44_000)
-                .processed(2, 0, 44_001)
-                .processing(2, 1, 44_002);
+                .processingStarted(1, 0, 13_000)
+                .processingStarted(2, 0, 44_000)
+                .processingEnded(2, 0, 44_001)
+                .processingStarted(2, 1, 44_002);
     }
 
     /** What the documents say of clients that seem gone, and of messages that may not have arrived. */
@@ -505,12 +509,14 @@ class ChaosHistoryCheckerTest {
     /** The consumer works on the first copy still when it is done with the second one. */
     @Test
     void messageGroupContinuesAfterARedeliveryToTheSameConsumer() {
-        HistoryBuilder events =
-                new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
-        events.processed(1, 0, 44_010)
-                .processing(1, 1, 44_300)
-                .processed(1, 1, 44_310)
-                .processed(1, 0, 53_000);
+        HistoryBuilder events = new HistoryBuilder()
+                .twoFifoMessages()
+                .processingStarted(1, 0, 13_000)
+                .processingStarted(1, 0, 44_000);
+        events.processingEnded(1, 0, 44_010)
+                .processingStarted(1, 1, 44_300)
+                .processingEnded(1, 1, 44_310)
+                .processingEnded(1, 0, 53_000);
         events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
 
         events.assertNoViolation();
@@ -518,12 +524,14 @@ class ChaosHistoryCheckerTest {
 
     @Test
     void duplicateMayBeRetriedWhileTheSameConsumerProcessesTheOriginal() {
-        HistoryBuilder events =
-                new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
+        HistoryBuilder events = new HistoryBuilder()
+                .twoFifoMessages()
+                .processingStarted(1, 0, 13_000)
+                .processingStarted(1, 0, 44_000);
         events.add(HistoryEvent.processingFailed(ChaosConsumerGroup.ORDERED, 0, 44_010 * NANOS_PER_MILLI)
                 .withClient(1));
-        events.processing(1, 0, 45_000).processed(1, 0, 45_010);
-        events.processing(1, 1, 45_300).processed(1, 1, 45_310).processed(1, 0, 53_000);
+        events.processingStarted(1, 0, 45_000).processingEnded(1, 0, 45_010);
+        events.processingStarted(1, 1, 45_300).processingEnded(1, 1, 45_310).processingEnded(1, 0, 53_000);
         events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
 
         events.assertNoViolation();
@@ -595,8 +603,8 @@ class ChaosHistoryCheckerTest {
             byte[] flipped = Arrays.copyOf(body, 50);
             flipped[random.nextInt(50)] ^= (byte) (1 << random.nextInt(8));
 
-            assertThat(TestMessageBody.id(body)).isPresent();
-            assertThat(TestMessageBody.id(flipped)).isEmpty();
+            assertThat(TestMessageBody.parseId(body)).isPresent();
+            assertThat(TestMessageBody.parseId(flipped)).isEmpty();
         }
     }
 
@@ -604,7 +612,7 @@ class ChaosHistoryCheckerTest {
     @Test
     void longRunsFitIntoMemory() {
         int messages = LongRun.ENABLED ? 2_500_000 : 200_000;
-        long bytesBefore = retainedBytes();
+        long bytesBefore = usedHeapBytesAfterGc();
         HistoryBuilder events = new HistoryBuilder();
         for (int i = 0; i < messages; i++) {
             events.sent(i, ORDERED, i / 100).stored(i, i, i / 100).delivered(SIMPLE, i, i / 100, i / 100 + 1);
@@ -613,14 +621,14 @@ class ChaosHistoryCheckerTest {
 
         ChaosHistoryChecker.Totals totals = events.history.finish(GROUPS, true);
 
-        assertThat((retainedBytes() - bytesBefore) / messages)
+        assertThat((usedHeapBytesAfterGc() - bytesBefore) / messages)
                 .as("bytes per message")
                 .isLessThan(200);
         assertThat(totals.stored()).isEqualTo(messages);
         assertThat(events.history.anomalies().isEmpty()).isTrue();
     }
 
-    private static long retainedBytes() {
+    private static long usedHeapBytesAfterGc() {
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         memory.gc();
         return memory.getHeapMemoryUsage().getUsed();

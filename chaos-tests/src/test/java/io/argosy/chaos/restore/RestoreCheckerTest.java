@@ -27,11 +27,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class RestoreCheckerTest {
 
-    private static final long ID = 7;
+    private static final long MESSAGE_ID = 7;
     private static final long RESTORE_TIME = 100;
 
     private static final RestoredState ABSENT = new RestoredState(List.of(), List.of(), Set.of());
-    private static final RestoredState PENDING = new RestoredState(List.of(), List.of(ID), Set.of());
+    private static final RestoredState PENDING = new RestoredState(List.of(), List.of(MESSAGE_ID), Set.of());
     private static final RestoredState QUEUED = deliveredState(queuedAt(0, 0));
     private static final RestoredState CONSUMED = new RestoredState(List.of(queuedAt(0, 0)), List.of(), Set.of());
 
@@ -82,7 +82,7 @@ final class RestoreCheckerTest {
             GuaranteeViolation ifWaiting,
             GuaranteeViolation ifQueued) {
         RecordedMessage message = sentMessage(kind, send);
-        resolution.applyTo(message.resolution);
+        resolution.applyTo(message.endTransactionOrRecallRequest);
 
         assertThat(violations(message, ABSENT)).isEqualTo(listOf(ifAbsent));
         assertThat(violations(message, PENDING)).isEqualTo(listOf(ifWaiting));
@@ -90,7 +90,7 @@ final class RestoreCheckerTest {
     }
 
     @Test
-    void deliveryProvesASendWhoseResponseWasLost() {
+    void deliveredMessageMustBeRestoredEvenIfItsSendResponseWasLost() {
         RecordedMessage message = sentMessage(Kind.NORMAL, Timing.FAILED);
         message.recordOffset(0, RESTORE_TIME);
 
@@ -100,7 +100,7 @@ final class RestoreCheckerTest {
     @Test
     void rolledBackMessageIsAViolationEvenIfItWasDelivered() {
         RecordedMessage message = sentMessage(Kind.ROLLED_BACK, Timing.BEFORE);
-        Timing.BEFORE.applyTo(message.resolution);
+        Timing.BEFORE.applyTo(message.endTransactionOrRecallRequest);
         message.recordOffset(0, RESTORE_TIME);
 
         assertThat(violations(message, QUEUED)).containsExactly(ABORTED);
@@ -130,7 +130,7 @@ final class RestoreCheckerTest {
     @Test
     void corruptQueuesAreReported() {
         RecordedMessage message = sentMessage(Kind.NORMAL, Timing.IN_FLIGHT);
-        var otherBody = new QueuedMessage(ID, 0, 0, ByteBuffer.wrap(RecordedMessage.body(ID + 1)));
+        var otherBody = new QueuedMessage(MESSAGE_ID, 0, 0, ByteBuffer.wrap(RecordedMessage.body(MESSAGE_ID + 1)));
 
         assertThat(violations(message, deliveredState(otherBody))).containsExactly(CORRUPT);
         assertThat(violations(message, deliveredState(queuedAt(0, 1)))).containsExactly(GAP);
@@ -147,7 +147,7 @@ final class RestoreCheckerTest {
     }
 
     @Test
-    void ambiguousOutcomesDoNotCountAsChecked() {
+    void sendWithAnUnknownOutcomeIsExcludedFromTheCheckCounts() {
         assertThat(RestoreChecker.check(List.of(ackedMessage(Timing.BEFORE)), RESTORE_TIME, CONSUMED)
                         .checkCounts())
                 .isEqualTo(Map.of(Expectation.QUEUED, 1L, Expectation.CONSUMED, 1L));
@@ -157,23 +157,23 @@ final class RestoreCheckerTest {
     }
 
     private static RecordedMessage sentMessage(Kind kind, Timing send) {
-        RecordedMessage message = new RecordedMessage(ID, kind);
-        send.applyTo(message.send);
+        RecordedMessage message = new RecordedMessage(MESSAGE_ID, kind);
+        send.applyTo(message.sendRequest);
         return message;
     }
 
     private static RecordedMessage ackedMessage(Timing ack) {
         RecordedMessage message = sentMessage(Kind.NORMAL, Timing.BEFORE);
-        ack.applyTo(message.ack);
+        ack.applyTo(message.ackRequest);
         return message;
     }
 
     private static QueuedMessage queuedAt(int queueId, long offset) {
-        return new QueuedMessage(ID, queueId, offset, ByteBuffer.wrap(RecordedMessage.body(ID)));
+        return new QueuedMessage(MESSAGE_ID, queueId, offset, ByteBuffer.wrap(RecordedMessage.body(MESSAGE_ID)));
     }
 
     private static RestoredState deliveredState(QueuedMessage... queued) {
-        return new RestoredState(List.of(queued), List.of(), Set.of(ID));
+        return new RestoredState(List.of(queued), List.of(), Set.of(MESSAGE_ID));
     }
 
     private static List<GuaranteeViolation> violations(RecordedMessage message, RestoredState restored) {

@@ -30,7 +30,7 @@ class SoakRulesTest {
             anonymous                                  | 551 | anonymous memory
             live                                       | 133 | heap after GC
             """)
-    void eachRuleCanFail(String name, double value, String violation) {
+    void eachOutOfBoundsMetricIsReportedAsOneViolation(String name, double value, String violation) {
         assertThat(violations(Map.of(name, value))).singleElement().asString().contains(violation);
     }
 

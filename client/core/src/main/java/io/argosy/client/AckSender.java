@@ -46,8 +46,8 @@ final class AckSender {
     private final LeaseRenewer leases;
     private final BooleanSupplier closed;
     private final Map<TopicLocation, AckQueue> ackQueues = new HashMap<>();
-    private int outstandingCount;
-    private CompletableFuture<Void> idleFuture = CompletableFuture.completedFuture(null);
+    private int outstandingAckCount;
+    private CompletableFuture<Void> allAcksCompleted = CompletableFuture.completedFuture(null);
 
     /**
      * Creates the sender for one push consumer.
@@ -87,21 +87,21 @@ final class AckSender {
     }
 
     private synchronized void incrementOutstanding() {
-        if (outstandingCount++ == 0) {
-            idleFuture = new CompletableFuture<>();
+        if (outstandingAckCount++ == 0) {
+            allAcksCompleted = new CompletableFuture<>();
         }
     }
 
     private synchronized void decrementOutstanding(int count) {
-        outstandingCount -= count;
-        if (outstandingCount == 0) {
-            idleFuture.complete(null);
+        outstandingAckCount -= count;
+        if (outstandingAckCount == 0) {
+            allAcksCompleted.complete(null);
         }
     }
 
     /** Returns a future that completes when every pending result is confirmed or abandoned. */
-    synchronized CompletableFuture<Void> idleFuture() {
-        return idleFuture;
+    synchronized CompletableFuture<Void> allAcksCompleted() {
+        return allAcksCompleted;
     }
 
     private List<Lease> takeBatch(AckQueue lane) {
@@ -141,7 +141,7 @@ final class AckSender {
         call.get().whenComplete((response, thrown) -> {
             Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
             long nextMillis = Math.min(RETRY_BACKOFF_MILLIS_MAX, 2 * pauseMillis);
-            if (failure == null || isLeaseEnded(failure)) {
+            if (failure == null || isLeaseEndedFailure(failure)) {
                 then.run();
             } else if (closed.getAsBoolean()
                     || link.nanoTime() - startNanos > LeaseRenewalTerms.TOTAL_LEASE_MAX.toNanos()
@@ -158,7 +158,7 @@ final class AckSender {
      * Returns whether an acknowledgement failed because the consumer's lease (temporary claim) on the message has
      * ended, or because the topic is gone. Retrying is pointless in both cases.
      */
-    private static boolean isLeaseEnded(Throwable failure) {
+    private static boolean isLeaseEndedFailure(Throwable failure) {
         return failure instanceof CallFailure known
                 && (known.code() == Code.INVALID_RECEIPT_HANDLE_VALUE || known.code() == Code.TOPIC_NOT_FOUND_VALUE);
     }

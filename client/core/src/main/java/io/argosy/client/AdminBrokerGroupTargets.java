@@ -54,7 +54,7 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
         }
     }
 
-    Cluster cluster() {
+    Cluster describeCluster() {
         CallbackDeadlockGuard.checkMayBlock();
         var response = DescribeClusterResponse.newBuilder().addAllGroups(ArgosyClient.await(calls.brokerGroups()));
         Cluster whole = new Cluster(ClusterDescription.of(response.build()).groups().stream()
@@ -76,7 +76,7 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
      * that group would only time out.
      */
     List<String> brokerGroups() {
-        Cluster cluster = cluster();
+        Cluster cluster = describeCluster();
         cluster.requireAllAvailable("this operation needs a response from every broker group");
         return cluster.groupNames();
     }
@@ -90,7 +90,7 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
      *
      * @param what a description of the operation for error messages, such as "listing topics"
      */
-    BrokerGroupAdmin forGroup(String brokerGroup, String what) {
+    BrokerGroupAdmin adminForBrokerGroup(String brokerGroup, String what) {
         return new BrokerGroupAdmin() {
             @Override
             public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
@@ -104,7 +104,7 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
      * name, in the order of {@code brokerGroups}. A response of "not found" or "already exists" is left out of the
      * result.
      */
-    <Q, R extends Message> Map<String, R> requestEach(
+    <Q, R extends Message> Map<String, R> sendToEachBrokerGroup(
             Collection<String> brokerGroups, MethodDescriptor<Q, R> method, Function<String, Q> request, String what) {
         Map<String, CompletableFuture<R>> asked = new LinkedHashMap<>();
         brokerGroups.forEach(name -> asked.put(name, calls.request(name, method, request.apply(name), what)));

@@ -37,8 +37,8 @@ public final class ArgosyClient implements AutoCloseable {
 
     private final ClientSettings settings;
     private final ClusterLink link;
-    private final String idPrefix;
-    private final java.util.concurrent.atomic.AtomicInteger idSequence =
+    private final String clientIdPrefix;
+    private final java.util.concurrent.atomic.AtomicInteger clientIdSequence =
             new java.util.concurrent.atomic.AtomicInteger();
     private final int firstQueueSeed;
     private final RandomGenerator random;
@@ -49,7 +49,7 @@ public final class ArgosyClient implements AutoCloseable {
         this.settings = settings;
         this.random = environment.random();
         this.firstQueueSeed = random.nextInt(1 << 16);
-        this.idPrefix = HostName.LOCAL + "@" + ProcessHandle.current().pid() + "@"
+        this.clientIdPrefix = HostName.LOCAL + "@" + ProcessHandle.current().pid() + "@"
                 + Long.toString(random.nextLong() >>> 1, 36) + "@";
         this.link = new ClusterLink(settings, newSigner(), environment);
     }
@@ -201,7 +201,7 @@ public final class ArgosyClient implements AutoCloseable {
      * a separate client.
      */
     RequestHeaderSigner newSigner() {
-        return new RequestHeaderSigner(idPrefix + idSequence.incrementAndGet(), settings);
+        return new RequestHeaderSigner(clientIdPrefix + clientIdSequence.incrementAndGet(), settings);
     }
 
     /**
@@ -209,7 +209,7 @@ public final class ArgosyClient implements AutoCloseable {
      * tells the broker that this consumer processes received messages concurrently instead of in order.
      */
     RequestHeaderSigner newConcurrentConsumerSigner() {
-        return RequestHeaderSigner.forConcurrentConsumer(idPrefix + idSequence.incrementAndGet(), settings);
+        return RequestHeaderSigner.forConcurrentConsumer(clientIdPrefix + clientIdSequence.incrementAndGet(), settings);
     }
 
     void registerResource(AutoCloseable user) {
@@ -384,7 +384,7 @@ public final class ArgosyClient implements AutoCloseable {
                     certificate,
                     requestTimeout,
                     clock);
-            return new ArgosyClient(settings, environment.orElseGet(() -> ClientEnvironment.real(settings)));
+            return new ArgosyClient(settings, environment.orElseGet(() -> ClientEnvironment.createDefault(settings)));
         }
     }
 }

@@ -16,15 +16,15 @@ final class ArgumentChecks {
      * otherwise a background task would only log the server's rejection on every retry.
      */
     static String requireValidTopic(String name) {
-        return requireLegal(name, ResourceNames.topicNameError(name), Code.ILLEGAL_TOPIC);
+        return requireValidName(name, ResourceNames.topicNameError(name), Code.ILLEGAL_TOPIC);
     }
 
     /** Returns the consumer group name, or throws if it is invalid. */
     static String requireValidGroup(String name) {
-        return requireLegal(name, ResourceNames.groupNameError(name), Code.ILLEGAL_CONSUMER_GROUP);
+        return requireValidName(name, ResourceNames.groupNameError(name), Code.ILLEGAL_CONSUMER_GROUP);
     }
 
-    private static String requireLegal(String name, Optional<String> problem, Code code) {
+    private static String requireValidName(String name, Optional<String> problem, Code code) {
         if (problem.isPresent()) {
             throw new ArgosyException.Refused("'" + name + "' is not a valid name: " + problem.get(), code.getNumber());
         }

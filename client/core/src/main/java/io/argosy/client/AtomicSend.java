@@ -54,7 +54,8 @@ public final class AtomicSend {
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
 
     /** The state shared by all atomic sends of one producer. */
-    record ProducerContext(ClusterLink link, RequestHeaderSigner signer, MessageIdGenerator ids, Duration timeout) {
+    record ProducerContext(
+            ClusterLink link, RequestHeaderSigner signer, MessageIdGenerator idGenerator, Duration timeout) {
 
         ProducerContext {
             timeout = timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout;
@@ -77,7 +78,7 @@ public final class AtomicSend {
      * Whether the prepared request ({@link #preparedRequest}) was rejected because it used a stale route. Nothing was stored in
      * that case, so the request can be rebuilt.
      */
-    private volatile boolean misrouted;
+    private volatile boolean rejectedForStaleRoute;
 
     private record MessageToAck(String group, ReceivedMessage message) {}
 
@@ -149,15 +150,15 @@ public final class AtomicSend {
                 .staleRoutes()
                 .callWithRetry(topics, context.timeout, this::attemptSend)
                 .exceptionallyCompose(
-                        failure -> CompletableFuture.failedFuture(reportedFailure(ArgosyException.of(failure))));
+                        failure -> CompletableFuture.failedFuture(toReportedException(ArgosyException.of(failure))));
     }
 
     private CompletableFuture<List<SendReceipt>> attemptSend() {
         CompletableFuture<PreparedRequest> prepared = preparedRequest
-                .filter(known -> !known.isCompletedExceptionally() && !misrouted)
+                .filter(known -> !known.isCompletedExceptionally() && !rejectedForStaleRoute)
                 .orElseGet(this::prepare);
         preparedRequest = Optional.of(prepared);
-        misrouted = false;
+        rejectedForStaleRoute = false;
         return prepared.thenCompose(this::send);
     }
 
@@ -169,7 +170,7 @@ public final class AtomicSend {
      * deduplication window. It proves that nothing was stored, because the broker would have accepted the retry as a
      * duplicate if an earlier attempt had succeeded.
      */
-    private RuntimeException reportedFailure(RuntimeException failure) {
+    private RuntimeException toReportedException(RuntimeException failure) {
         boolean known = context.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();
         return maybeStored
                         && failure instanceof ArgosyException last
@@ -199,7 +200,7 @@ public final class AtomicSend {
         List<MessageId> ids = new ArrayList<>();
         SendTogetherRequest.Builder request = SendTogetherRequest.newBuilder();
         for (Message message : messages) {
-            MessageId id = context.ids.next(now);
+            MessageId id = context.idGenerator.next(now);
             QueueRef anywhere = new QueueRef(message.topic(), brokerGroup, GrpcMessageEncoder.ANY_QUEUE_ID);
             ids.add(id);
             request.addMessages(
@@ -236,7 +237,7 @@ public final class AtomicSend {
                     if (failure == null || (failure instanceof CallFailure call && call.mayHaveTakenEffect())) {
                         maybeStored = true;
                     }
-                    misrouted = !maybeStored
+                    rejectedForStaleRoute = !maybeStored
                             && failure instanceof CallFailure call
                             && StaleRouteRefresher.isStaleRoute(call);
                 })
@@ -267,7 +268,7 @@ public final class AtomicSend {
         }
         return Collections.min(
                 common,
-                Comparator.comparing(context.link::isDown)
+                Comparator.comparing(context.link::isBrokerGroupDown)
                         .thenComparing(group -> !routes.values().stream().allMatch(route -> isWritable(route, group))));
     }
 

@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 final class CompactBatchMessage extends ReceivedMessage {
 
-    private final SharedBatchData shared;
+    private final SharedBatchData sharedBatchData;
     private final int indexInBatch;
     private final int bodyPosition;
     private final int bodyLength;
@@ -40,9 +40,9 @@ final class CompactBatchMessage extends ReceivedMessage {
      *
      * @param at a cursor that points at this message within the batch
      */
-    CompactBatchMessage(SharedBatchData shared, long queueOffset, CompactBatchCursor at) {
-        super(shared.queue, queueOffset);
-        this.shared = shared;
+    CompactBatchMessage(SharedBatchData sharedBatchData, long queueOffset, CompactBatchCursor at) {
+        super(sharedBatchData.queue, queueOffset);
+        this.sharedBatchData = sharedBatchData;
         this.indexInBatch = at.ordinal();
         this.bodyPosition = at.bodyPosition();
         this.bodyLength = at.bodyLength();
@@ -54,12 +54,12 @@ final class CompactBatchMessage extends ReceivedMessage {
 
     @Override
     public String messageId() {
-        return shared.batch.messageId(indexInBatch);
+        return sharedBatchData.batch.messageId(indexInBatch);
     }
 
     @Override
     public ByteBuffer bodyBuffer() {
-        return shared.bodies.slice(bodyPosition, bodyLength);
+        return sharedBatchData.bodies.slice(bodyPosition, bodyLength);
     }
 
     @Override
@@ -103,7 +103,7 @@ final class CompactBatchMessage extends ReceivedMessage {
     }
 
     private CodedInputStream sliceStream(int position, int length) {
-        return CodedInputStream.newInstance(shared.batch.bytes().slice(position, length));
+        return CodedInputStream.newInstance(sharedBatchData.batch.bytes().slice(position, length));
     }
 
     private UncheckedIOException malformedBatchException(IOException cause) {
@@ -121,16 +121,16 @@ final class CompactBatchMessage extends ReceivedMessage {
 
     @Override
     public Instant bornAt() {
-        return Instant.ofEpochMilli(shared.batch.bornMillis());
+        return Instant.ofEpochMilli(sharedBatchData.batch.bornMillis());
     }
 
     @Override
     public Instant storedAt() {
-        return Instant.ofEpochMilli(shared.timestampMillis);
+        return Instant.ofEpochMilli(sharedBatchData.timestampMillis);
     }
 
     @Override
     public String bornHost() {
-        return shared.batch.bornHost();
+        return sharedBatchData.batch.bornHost();
     }
 }

@@ -25,7 +25,7 @@ import java.util.function.Function;
 record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
 
     boolean create(ConfigureGroupRequest request) {
-        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = targets.describeCluster();
         if (!describeInEachBrokerGroup(cluster.availableGroups(), request.getName())
                 .isEmpty()) {
             return false;
@@ -35,7 +35,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
     }
 
     void alter(ConfigureGroupRequest request) {
-        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = targets.describeCluster();
         Map<String, DescribeGroupResponse> places =
                 describeInEachBrokerGroup(cluster.availableGroups(), request.getName());
         if (places.isEmpty()) {
@@ -83,11 +83,11 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         Function<String, ConfigureGroupRequest> request = where -> SettingsRequestBuilder.configureGroupRequest(
                 change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
         String what = "configuring consumer group " + change.getName();
-        Map<String, ConfigureGroupResponse> done =
-                new TreeMap<>(targets.requestEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
+        Map<String, ConfigureGroupResponse> done = new TreeMap<>(
+                targets.sendToEachBrokerGroup(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
         // The create request fails in any broker group where a connecting consumer has just auto-created the consumer
         // group. In those broker groups, update the existing settings instead.
-        done.putAll(targets.requestEach(
+        done.putAll(targets.sendToEachBrokerGroup(
                 brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
                 AdminGrpc.getConfigureGroupMethod(),
                 request.andThen(first -> first.toBuilder().setCreate(false).build()),
@@ -104,7 +104,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         }
         DeleteGroupRequest request =
                 DeleteGroupRequest.newBuilder().setName(name).build();
-        targets.requestEach(
+        targets.sendToEachBrokerGroup(
                 places, AdminGrpc.getDeleteGroupMethod(), any -> request, "deleting consumer group " + name);
         return !places.isEmpty();
     }
@@ -116,7 +116,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
      */
     private void requireNoConsumer(String brokerGroup, String name) {
         List<ClientInfo> consumers =
-                targets.forGroup(brokerGroup, "listing consumers").connectedClients(name);
+                targets.adminForBrokerGroup(brokerGroup, "listing consumers").connectedClients(name);
         if (!consumers.isEmpty()) {
             throw new ArgosyException.Refused(
                     "consumer group " + name + " has connected consumers, such as "
@@ -140,19 +140,19 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
     Map<String, DescribeGroupResponse> describeInEachBrokerGroup(List<String> brokerGroups, String name) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(name).build();
-        return targets.requestEach(
+        return targets.sendToEachBrokerGroup(
                 brokerGroups, AdminGrpc.getDescribeGroupMethod(), any -> request, "describing consumer group " + name);
     }
 
     List<GroupLag> list() {
         Map<String, GroupLag> all = new TreeMap<>();
         for (String brokerGroup : targets.brokerGroups()) {
-            for (ListedGroup group :
-                    targets.forGroup(brokerGroup, "listing consumer groups").groups("", true)) {
+            for (ListedGroup group : targets.adminForBrokerGroup(brokerGroup, "listing consumer groups")
+                    .groups("", true)) {
                 // Hide the internal consumer groups whose only purpose is to track which dead-letter messages were sent
                 // back to their topics.
                 if (!group.name().startsWith(ResourceNames.REDRIVE_PREFIX)) {
-                    all.merge(group.name(), GroupLag.of(group.figures().orElseThrow()), GroupLag::merge);
+                    all.merge(group.name(), GroupLag.of(group.statistics().orElseThrow()), GroupLag::merge);
                 }
             }
         }
@@ -179,10 +179,12 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
                 knowing,
                 ConfigureGroupRequest.newBuilder().setName(request.getGroup()).build());
         String what = "resetting the offsets of consumer group " + request.getGroup();
-        List<SoughtQueue> queues =
-                targets.requestEach(withTopic, AdminGrpc.getSeekGroupMethod(), any -> request, what).values().stream()
-                        .flatMap(response -> response.getQueuesList().stream())
-                        .toList();
+        List<SoughtQueue> queues = targets
+                .sendToEachBrokerGroup(withTopic, AdminGrpc.getSeekGroupMethod(), any -> request, what)
+                .values()
+                .stream()
+                .flatMap(response -> response.getQueuesList().stream())
+                .toList();
         return new ArgosyAdmin.Sought(
                 queues.stream().mapToLong(SoughtQueue::getAgain).sum(),
                 queues.stream().mapToLong(SoughtQueue::getSkipped).sum());

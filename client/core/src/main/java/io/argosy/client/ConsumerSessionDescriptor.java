@@ -21,19 +21,19 @@ class ConsumerSessionDescriptor implements BrokerSessions.Owner {
     private final ClientType type;
     private final String namespace;
     private final String group;
-    private final Supplier<Map<String, Filter>> topics;
+    private final Supplier<Map<String, Filter>> filtersByTopic;
     private final Optional<Duration> longPollTimeout;
 
     ConsumerSessionDescriptor(
             ClientType type,
             String namespace,
             String group,
-            Supplier<Map<String, Filter>> topics,
+            Supplier<Map<String, Filter>> filtersByTopic,
             Optional<Duration> longPollTimeout) {
         this.type = type;
         this.namespace = namespace;
         this.group = group;
-        this.topics = topics;
+        this.filtersByTopic = filtersByTopic;
         this.longPollTimeout = longPollTimeout;
     }
 
@@ -50,7 +50,8 @@ class ConsumerSessionDescriptor implements BrokerSessions.Owner {
     @Override
     public final Settings.Builder settings() {
         Subscription.Builder subscription = Subscription.newBuilder().setGroup(RouteQueue.resource(namespace, group));
-        topics.get()
+        filtersByTopic
+                .get()
                 .forEach((topic, filter) -> subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(RouteQueue.resource(namespace, topic))
                         .setExpression(filter.toProto())));

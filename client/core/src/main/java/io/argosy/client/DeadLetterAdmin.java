@@ -32,8 +32,8 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
     List<ReceivedMessage> readOldest(int max) {
         List<String> brokerGroups = targets.brokerGroups();
         List<ReceivedMessage> deadLetters = new ArrayList<>();
-        brokerGroups.forEach(
-                brokerGroup -> deadLetters.addAll(read(brokerGroup, pendingPositions(brokerGroup, max), max)));
+        brokerGroups.forEach(brokerGroup ->
+                deadLetters.addAll(read(brokerGroup, oldestPositionsNotRedriven(brokerGroup, max), max)));
         if (deadLetters.isEmpty()) {
             requireGroup(brokerGroups);
         }
@@ -47,7 +47,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
      * Returns the queue IDs and offsets of the oldest messages in each dead-letter queue, leaving out those already
      * redriven (sent back to their topic).
      */
-    private Set<Position> pendingPositions(String brokerGroup, int max) {
+    private Set<Position> oldestPositionsNotRedriven(String brokerGroup, int max) {
         Set<Position> places = new HashSet<>();
         int queues = 1;
         for (int queueId = 0; queueId < queues; queueId++) {
@@ -127,7 +127,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
                     (queueId, from) -> fetchPage(brokerGroup, queueId, from),
                     RedriveOrderIterator.SORTED_CHUNK_MESSAGES_MAX);
             for (List<DeadLetter> next = left.next(); !next.isEmpty(); next = left.next()) {
-                moved += targets.forGroup(brokerGroup, "redriving dead letters of " + group)
+                moved += targets.adminForBrokerGroup(brokerGroup, "redriving dead letters of " + group)
                         .redrive(template, onlyToGroup, next, BrokerGroupAdmin.REDRIVE_BATCH_MAX, sent -> {});
             }
         }
@@ -155,7 +155,8 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
                 .setTags(filterExpression(FilterType.TAG))
                 .setSql(filterExpression(FilterType.SQL))
                 .build();
-        return targets.forGroup(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
+        return targets.adminForBrokerGroup(brokerGroup, "listing dead letters of " + group)
+                .deadLetters(request, queueId, from);
     }
 
     /**

@@ -88,27 +88,27 @@ abstract class FetchedRangeDecoder {
 
     private static final class CompactBatchDecoder extends FetchedRangeDecoder {
 
-        private final SharedBatchData shared;
+        private final SharedBatchData sharedBatchData;
         private final CompactBatchCursor cursor;
-        private final int endOrdinal;
-        private int ordinal;
+        private final int endMessageIndex;
+        private int messageIndex;
         private long offset;
 
-        CompactBatchDecoder(FetchedMessageRange range, SharedBatchData shared) {
-            this.shared = shared;
-            this.cursor = shared.batch().cursor();
-            this.ordinal = range.firstIndexInBatch();
-            this.endOrdinal = ordinal + range.count();
+        CompactBatchDecoder(FetchedMessageRange range, SharedBatchData sharedBatchData) {
+            this.sharedBatchData = sharedBatchData;
+            this.cursor = sharedBatchData.batch().cursor();
+            this.messageIndex = range.firstIndexInBatch();
+            this.endMessageIndex = messageIndex + range.count();
             this.offset = range.baseOffset();
         }
 
         @Override
         List<ReceivedMessage> next(int count) {
-            int end = Math.min(endOrdinal, ordinal + count);
-            List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
-            while (ordinal < end) {
-                cursor.moveTo(ordinal++);
-                messages.add(new CompactBatchMessage(shared, offset++, cursor));
+            int end = Math.min(endMessageIndex, messageIndex + count);
+            List<ReceivedMessage> messages = new ArrayList<>(end - messageIndex);
+            while (messageIndex < end) {
+                cursor.moveTo(messageIndex++);
+                messages.add(new CompactBatchMessage(sharedBatchData, offset++, cursor));
             }
             return messages;
         }
@@ -119,8 +119,8 @@ abstract class FetchedRangeDecoder {
         private final ByteBuffer payload;
         private final QueueRef queue;
         private final long timestampMillis;
-        private final int endOrdinal;
-        private int ordinal;
+        private final int endMessageIndex;
+        private int messageIndex;
         private long offset;
         private int position;
 
@@ -128,11 +128,11 @@ abstract class FetchedRangeDecoder {
             this.payload = range.payload();
             this.queue = queue;
             this.timestampMillis = range.timestampMillis();
-            this.endOrdinal = range.firstIndexInBatch() + range.count();
+            this.endMessageIndex = range.firstIndexInBatch() + range.count();
             this.offset = range.baseOffset();
             this.position = PUBLISH_MESSAGE_TABLE_POSITION + countInPayload * PUBLISH_TABLE_ROW_BYTES;
-            while (ordinal < range.firstIndexInBatch()) {
-                position += messageLength(ordinal++);
+            while (messageIndex < range.firstIndexInBatch()) {
+                position += messageLength(messageIndex++);
             }
         }
 
@@ -142,10 +142,10 @@ abstract class FetchedRangeDecoder {
 
         @Override
         List<ReceivedMessage> next(int count) {
-            int end = Math.min(endOrdinal, ordinal + count);
-            List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
-            while (ordinal < end) {
-                int length = messageLength(ordinal++);
+            int end = Math.min(endMessageIndex, messageIndex + count);
+            List<ReceivedMessage> messages = new ArrayList<>(end - messageIndex);
+            while (messageIndex < end) {
+                int length = messageLength(messageIndex++);
                 messages.add(new LazyPulledMessage(queue, offset++, timestampMillis, payload.slice(position, length)));
                 position += length;
             }

@@ -49,10 +49,11 @@ final class MetricsObservers {
      * observers.
      */
     MessageListener observeListener(String group, MessageListener listener) {
-        return message -> observers.isEmpty() ? listener.consume(message) : consumeTimed(group, listener, message);
+        return message ->
+                observers.isEmpty() ? listener.consume(message) : consumeAndRecordDuration(group, listener, message);
     }
 
-    private ConsumeResult consumeTimed(String group, MessageListener listener, ReceivedMessage message)
+    private ConsumeResult consumeAndRecordDuration(String group, MessageListener listener, ReceivedMessage message)
             throws Exception {
         long startNanos = System.nanoTime();
         ConsumeResult result = ConsumeResult.FAILURE;

@@ -46,7 +46,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PrefetchBuffer.class);
 
-    private static final MethodDescriptor<PullMessageRequest, PullMessageResponse> PULL =
+    private static final MethodDescriptor<PullMessageRequest, PullMessageResponse> PULL_METHOD =
             MarshallerOverrides.withAliasingMarshaller(MessagingServiceGrpc.getPullMessageMethod());
 
     private static final long SHORT_RETRY_MILLIS = 20;
@@ -55,7 +55,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * The interval at which a blocked poll checks whether a broker group has been recreated or restored from a backup.
      * If so, the consumer looks up its offsets again, and retries a failed lookup at the same interval.
      */
-    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration BROKER_RESTORE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * The maximum number of bytes that one fetch request asks for. Requests ask for less if the prefetch buffer is
@@ -86,7 +86,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     record Limits(int batchMax, long bytesMax, Duration longPollTimeout) {}
 
     /** A read position, with the UUID of the broker group in which it is valid. */
-    record Position(long offset, ByteString groupUuid) {}
+    record Position(long offset, ByteString brokerGroupUuid) {}
 
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
@@ -103,7 +103,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Condition notEmpty = lock.newCondition();
-    private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
+    private final Map<QueueRef, QueuePrefetcher> prefetchersByQueue = new LinkedHashMap<>();
     private final Map<String, FetchStreamClient> fetchClients = new HashMap<>();
     /**
      * Maps each broker group's name to the UUID that it had when the consumer began to read from it. A different UUID
@@ -111,12 +111,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      */
     private final Map<String, ByteString> brokerGroupUuids = new HashMap<>();
 
-    private final Deque<QueuePrefetcher> readyReaders = new ArrayDeque<>();
+    private final Deque<QueuePrefetcher> readyPrefetchers = new ArrayDeque<>();
     /**
      * The per-queue prefetchers that have stopped fetching because the buffer shared by all queues is full. They resume
      * when a poll frees space.
      */
-    private final Deque<QueuePrefetcher> blockedReaders = new ArrayDeque<>();
+    private final Deque<QueuePrefetcher> prefetchersAwaitingSpace = new ArrayDeque<>();
 
     private long bufferedBytes;
     private boolean closed;
@@ -146,7 +146,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             requireOpen();
             brokerGroupUuids.putIfAbsent(queue.group(), ByteString.EMPTY);
             reloadPositionsOfRecreatedGroups();
-            readers.computeIfAbsent(queue, this::newReader).restart(offset);
+            prefetchersByQueue.computeIfAbsent(queue, this::newPrefetcher).restart(offset);
         });
     }
 
@@ -155,7 +155,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         lock.lock();
         try {
             reloadPositionsOfRecreatedGroups();
-            QueuePrefetcher reader = readers.remove(queue);
+            QueuePrefetcher reader = prefetchersByQueue.remove(queue);
             if (reader == null) {
                 return OptionalLong.empty();
             }
@@ -170,7 +170,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     void seek(QueueRef queue, long offset) {
         runLocked(() -> {
             reloadPositionsOfRecreatedGroups();
-            reader(queue).restart(offset);
+            prefetcherOf(queue).restart(offset);
         });
     }
 
@@ -178,7 +178,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     long position(QueueRef queue) {
         lock.lock();
         try {
-            return reader(queue).position;
+            return prefetcherOf(queue).position;
         } finally {
             lock.unlock();
         }
@@ -187,7 +187,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /** Returns the position of every queue that is being read. */
     Map<QueueRef, Long> positions() {
         Map<QueueRef, Long> positions = new LinkedHashMap<>();
-        runLocked(() -> readers.forEach((queue, reader) -> positions.put(queue, reader.position)));
+        runLocked(() -> prefetchersByQueue.forEach((queue, reader) -> positions.put(queue, reader.position)));
         return positions;
     }
 
@@ -195,11 +195,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * Returns the read positions that can be committed. Omits those in a broker group that has since been recreated or
      * restored from a backup.
      */
-    Map<QueueRef, Position> validPositions() {
+    Map<QueueRef, Position> committablePositions() {
         Map<QueueRef, Position> positions = new LinkedHashMap<>();
         runLocked(() -> {
             reloadPositionsOfRecreatedGroups();
-            readers.values().stream()
+            prefetchersByQueue.values().stream()
                     .filter(reader -> !reader.reloadingPosition)
                     .forEach(reader ->
                             positions.put(reader.queue, new Position(reader.position, groupUuid(reader.queue))));
@@ -214,7 +214,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     ByteString groupUuid(QueueRef queue) {
         lock.lock();
         try {
-            return readers.containsKey(queue)
+            return prefetchersByQueue.containsKey(queue)
                     ? brokerGroupUuids.getOrDefault(queue.group(), ByteString.EMPTY)
                     : ByteString.EMPTY;
         } finally {
@@ -234,9 +234,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     && !current.equals(known.getValue())
                     && !known.setValue(current).isEmpty()) {
                 log.warn("the broker group was replaced; resuming at its committed offsets group={}", known.getKey());
-                readers.values().stream()
+                prefetchersByQueue.values().stream()
                         .filter(reader -> reader.queue.group().equals(known.getKey()))
-                        .forEach(QueuePrefetcher::reloadPosition);
+                        .forEach(QueuePrefetcher::restartFromCommittedOffset);
             }
         }
     }
@@ -249,7 +249,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      */
     List<ReceivedMessage> poll(long deadlineNanos, BooleanSupplier otherwise) {
         while (true) {
-            Optional<PolledChunk> piece = awaitChunk(deadlineNanos, otherwise);
+            Optional<PolledChunk> piece = awaitMessages(deadlineNanos, otherwise);
             if (piece.isEmpty()) {
                 return List.of();
             }
@@ -261,7 +261,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
     }
 
-    private Optional<PolledChunk> awaitChunk(long deadlineNanos, BooleanSupplier otherwise) {
+    private Optional<PolledChunk> awaitMessages(long deadlineNanos, BooleanSupplier otherwise) {
         lock.lock();
         try {
             while (true) {
@@ -270,7 +270,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     return Optional.empty();
                 }
                 reloadPositionsOfRecreatedGroups();
-                QueuePrefetcher reader = readyReaders.poll();
+                QueuePrefetcher reader = readyPrefetchers.poll();
                 if (reader != null) {
                     return Optional.of(reader.takeChunkOrThrow());
                 }
@@ -278,7 +278,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (leftNanos <= 0) {
                     return Optional.empty();
                 }
-                long unused = notEmpty.awaitNanos(Math.min(leftNanos, RECHECK_INTERVAL.toNanos()));
+                long unused = notEmpty.awaitNanos(Math.min(leftNanos, BROKER_RESTORE_CHECK_INTERVAL.toNanos()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -297,8 +297,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     public void close() {
         runLocked(() -> {
             closed = true;
-            readers.values().forEach(QueuePrefetcher::stop);
-            readers.clear();
+            prefetchersByQueue.values().forEach(QueuePrefetcher::stop);
+            prefetchersByQueue.clear();
             fetchClients.values().forEach(FetchStreamClient::close);
             notEmpty.signalAll();
         });
@@ -319,15 +319,15 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
     }
 
-    private QueuePrefetcher reader(QueueRef queue) {
-        QueuePrefetcher reader = readers.get(queue);
+    private QueuePrefetcher prefetcherOf(QueueRef queue) {
+        QueuePrefetcher reader = prefetchersByQueue.get(queue);
         if (reader == null) {
             throw new IllegalStateException("queue " + queue + " is not assigned");
         }
         return reader;
     }
 
-    private QueuePrefetcher newReader(QueueRef queue) {
+    private QueuePrefetcher newPrefetcher(QueueRef queue) {
         return filter.equals(Filter.ALL) ? new FetchReader(queue) : new FilteredReader(queue);
     }
 
@@ -345,7 +345,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * Prefetches the messages of one queue. Guarded by the enclosing buffer's lock.
      *
      * <p>It waits for at most one event at a time: a fetch response or a retry timer. Each wait gets a new number,
-     * {@code generation}, and an event with an older number is discarded. A late response to a canceled request therefore
+     * {@code fetchGeneration}, and an event with an older number is discarded. A late response to a canceled request therefore
      * cannot deliver messages twice.
      */
     private abstract class QueuePrefetcher {
@@ -358,9 +358,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          */
         boolean reloadingPosition;
 
-        private int generation;
+        private int fetchGeneration;
         private boolean fetchPending;
-        private int restarts;
+        private int restartCount;
         private @Nullable CallFailure failure;
 
         QueuePrefetcher(QueueRef queue) {
@@ -379,10 +379,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * Restarts reading after the queue's broker group was restored from a backup or recreated. Reading continues at
          * the consumer group's committed offset or at this consumer's current position, whichever is lower.
          */
-        void reloadPosition() {
+        void restartFromCommittedOffset() {
             stop();
             reloadingPosition = true;
-            int lookup = nextGeneration();
+            int lookup = nextFetchGeneration();
             var unused = resumeOffsetLookup
                     .apply(queue)
                     .whenComplete((offset, failed) -> runIfCurrentGeneration(lookup, () -> {
@@ -390,10 +390,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             restart(Math.min(offset, position));
                         } else {
                             log.warn("cannot look up the committed offset; retrying queue={}", queue, failed);
-                            int pause = nextGeneration();
+                            int pause = nextFetchGeneration();
                             link.trySchedule(
-                                    RECHECK_INTERVAL.toMillis(),
-                                    () -> runIfCurrentGeneration(pause, this::reloadPosition));
+                                    BROKER_RESTORE_CHECK_INTERVAL.toMillis(),
+                                    () -> runIfCurrentGeneration(pause, this::restartFromCommittedOffset));
                         }
                     }));
         }
@@ -404,11 +404,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         void stop() {
-            restarts++;
+            restartCount++;
             fetchPending = false;
             failure = null;
-            readyReaders.remove(this);
-            blockedReaders.remove(this);
+            readyPrefetchers.remove(this);
+            prefetchersAwaitingSpace.remove(this);
             cancel();
             clear();
         }
@@ -440,17 +440,17 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 return;
             }
             if (bufferedBytes >= bufferBytesMax && !isEmpty()) {
-                if (!blockedReaders.contains(this)) {
-                    blockedReaders.add(this);
+                if (!prefetchersAwaitingSpace.contains(this)) {
+                    prefetchersAwaitingSpace.add(this);
                 }
                 return;
             }
-            sendRequest(nextGeneration());
+            sendRequest(nextFetchGeneration());
         }
 
-        private int nextGeneration() {
+        private int nextFetchGeneration() {
             fetchPending = true;
-            return ++generation;
+            return ++fetchGeneration;
         }
 
         /**
@@ -461,7 +461,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         void runIfCurrentGeneration(int forTurn, Runnable action) {
             lock.lock();
             try {
-                if (fetchPending && forTurn == generation) {
+                if (fetchPending && forTurn == fetchGeneration) {
                     fetchPending = false;
                     action.run();
                 }
@@ -476,20 +476,20 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
         }
 
-        int restarts() {
-            return restarts;
+        int restartCount() {
+            return restartCount;
         }
 
         /** Wakes up a waiting {@link #poll}, because this queue now has messages or an error to report. */
         void signalReady() {
-            if (!readyReaders.contains(this)) {
-                readyReaders.add(this);
+            if (!readyPrefetchers.contains(this)) {
+                readyPrefetchers.add(this);
                 notEmpty.signal();
             }
         }
 
         void fetchLater(long delayMillis) {
-            int pause = nextGeneration();
+            int pause = nextFetchGeneration();
             if (!link.trySchedule(delayMillis, () -> runIfCurrentGeneration(pause, this::fetch))) {
                 onFetchFailed(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
             }
@@ -514,11 +514,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
             PolledChunk piece = takeMessages();
             if (!isEmpty() || failure != null) {
-                readyReaders.add(this);
+                readyPrefetchers.add(this);
             }
             fetch();
-            while (bufferedBytes < bufferBytesMax && !blockedReaders.isEmpty()) {
-                blockedReaders.remove().fetch();
+            while (bufferedBytes < bufferBytesMax && !prefetchersAwaitingSpace.isEmpty()) {
+                prefetchersAwaitingSpace.remove().fetch();
             }
             return piece;
         }
@@ -534,7 +534,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         private long queueBufferedBytes;
         private FetchStreamClient.@Nullable PendingFetch pendingFetch;
         /** The number of consecutive fetch responses for this queue that could not be decoded. */
-        private int corruptResponses;
+        private int corruptResponseCount;
 
         FetchReader(QueueRef queue) {
             super(queue);
@@ -568,7 +568,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         private int fetchSizeBytes() {
-            long share = bufferBytesMax / PREFETCHED_RESPONSES_PER_QUEUE / Math.max(1, readers.size());
+            long share = bufferBytesMax / PREFETCHED_RESPONSES_PER_QUEUE / Math.max(1, prefetchersByQueue.size());
             return (int) Math.max(FETCH_BYTES_MIN, Math.min(FETCH_BYTES_MAX, share));
         }
 
@@ -625,29 +625,29 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             int count = Math.min(batchMax, run.remainingMessages);
             run.remainingMessages -= count;
             long from = position;
-            position = run.fetched.baseOffset() + run.fetched.count() - run.remainingMessages;
+            position = run.fetchedRange.baseOffset() + run.fetchedRange.count() - run.remainingMessages;
             if (run.remainingMessages == 0) {
                 buffer.removeFirst();
                 queueBufferedBytes -= run.bytes();
                 bufferedBytes -= run.bytes();
             }
-            int seen = restarts();
+            int seen = restartCount();
             return () -> decodeRange(run, count, from, seen);
         }
 
         private List<ReceivedMessage> decodeRange(BufferedRange run, int count, long from, int seenRestarts) {
-            if (!run.fetched.payload().hasRemaining()) {
+            if (!run.fetchedRange.payload().hasRemaining()) {
                 // The broker sends no payload for messages that this consumer must skip: dead-letter messages that were
                 // resent to a different consumer group only.
                 return List.of();
             }
             try {
-                FetchedRangeDecoder messages = run.messages;
+                FetchedRangeDecoder messages = run.decoder;
                 if (messages == null) {
-                    messages = FetchedRangeDecoder.of(run.fetched, queue);
-                    run.messages = messages;
+                    messages = FetchedRangeDecoder.of(run.fetchedRange, queue);
+                    run.decoder = messages;
                 }
-                corruptResponses = 0;
+                corruptResponseCount = 0;
                 return messages.next(count);
             } catch (FetchedRangeDecoder.CorruptRangeException e) {
                 log.warn("fetched bytes differ from the stored bytes queue={} offset={}", queue, from, e);
@@ -668,12 +668,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          */
         private void refetch(long from, int seenRestarts, Throwable reason) {
             runLocked(() -> {
-                if (restarts() != seenRestarts) {
+                if (restartCount() != seenRestarts) {
                     return;
                 }
                 restart(from);
-                if (++corruptResponses >= CORRUPT_RESPONSES_MAX) {
-                    corruptResponses = 0;
+                if (++corruptResponseCount >= CORRUPT_RESPONSES_MAX) {
+                    corruptResponseCount = 0;
                     stop();
                     onFetchFailed(new CallFailure(
                             CallFailure.Kind.REFUSED,
@@ -685,7 +685,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         /** A fetched range of consecutive messages, which stays in the buffer until polls have returned all of them. */
         private static final class BufferedRange {
-            final FetchedMessageRange fetched;
+            final FetchedMessageRange fetchedRange;
             /** The number of messages in this fetched range that {@code poll} has not returned yet. */
             int remainingMessages;
             /**
@@ -693,11 +693,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
              * accesses it.
              */
             @Nullable
-            FetchedRangeDecoder messages;
+            FetchedRangeDecoder decoder;
 
-            BufferedRange(FetchedMessageRange fetched) {
-                this.fetched = fetched;
-                this.remainingMessages = fetched.count();
+            BufferedRange(FetchedMessageRange fetchedRange) {
+                this.fetchedRange = fetchedRange;
+                this.remainingMessages = fetchedRange.count();
             }
 
             /**
@@ -706,7 +706,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
              * few bytes.
              */
             int bytes() {
-                return Math.max(BUFFERED_RANGE_BYTES_MIN, fetched.payload().remaining());
+                return Math.max(BUFFERED_RANGE_BYTES_MIN, fetchedRange.payload().remaining());
             }
         }
     }
@@ -761,7 +761,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             stream = ServerStreamingCall.start(
                             link,
                             queue.group(),
-                            PULL,
+                            PULL_METHOD,
                             request,
                             signer.withExpectedBrokerGroup(queue.group(), link.brokerGroupUuid(queue.group())),
                             "reading " + queue,

@@ -23,7 +23,7 @@ final class PrefetchLimiter {
      * The period over which the listener's processing rate is measured. The consumer prefetches about as many messages
      * as its listener processes in one such period.
      */
-    private static final long WINDOW_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long RATE_WINDOW_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
      * The push consumer's options that limit prefetching.
@@ -44,14 +44,14 @@ final class PrefetchLimiter {
     private int cachedMessages;
     private long cachedBytes;
     private int reservedMessages;
-    private long windowStartNanos;
+    private long rateWindowStartNanos;
     private int processedInWindow;
     private int processedInLastWindow;
 
     PrefetchLimiter(Limits limits, LongSupplier nanoClock) {
         this.limits = limits;
         this.nanoClock = nanoClock;
-        this.windowStartNanos = nanoClock.getAsLong();
+        this.rateWindowStartNanos = nanoClock.getAsLong();
     }
 
     /**
@@ -85,7 +85,7 @@ final class PrefetchLimiter {
     void onMessageProcessed(long bytes) {
         long nowNanos = nanoClock.getAsLong();
         synchronized (this) {
-            advanceWindow(nowNanos);
+            advanceRateWindow(nowNanos);
             processedInWindow++;
         }
         onMessageDropped(bytes);
@@ -116,12 +116,12 @@ final class PrefetchLimiter {
         return !waiters.isEmpty();
     }
 
-    private void advanceWindow(long nowNanos) {
-        long elapsedNanos = nowNanos - windowStartNanos;
-        if (elapsedNanos >= WINDOW_NANOS) {
-            processedInLastWindow = elapsedNanos < 2 * WINDOW_NANOS ? processedInWindow : 0;
+    private void advanceRateWindow(long nowNanos) {
+        long elapsedNanos = nowNanos - rateWindowStartNanos;
+        if (elapsedNanos >= RATE_WINDOW_NANOS) {
+            processedInLastWindow = elapsedNanos < 2 * RATE_WINDOW_NANOS ? processedInWindow : 0;
             processedInWindow = 0;
-            windowStartNanos = nowNanos - elapsedNanos % WINDOW_NANOS;
+            rateWindowStartNanos = nowNanos - elapsedNanos % RATE_WINDOW_NANOS;
         }
     }
 
@@ -130,7 +130,7 @@ final class PrefetchLimiter {
      * wait.
      */
     private int availableCapacity() {
-        advanceWindow(nanoClock.getAsLong());
+        advanceRateWindow(nanoClock.getAsLong());
         int belowTarget = limits.concurrency + Math.max(processedInWindow, processedInLastWindow) - cachedMessages;
         if (belowTarget <= 0 || cachedBytes >= limits.bytesMax) {
             return 0;

@@ -72,15 +72,15 @@ public final class Producer implements AutoCloseable {
     private final ArgosyClient client;
     private final SendOptions options;
     private final RequestHeaderSigner signer;
-    private final SendBufferLimiter buffer;
+    private final SendBufferLimiter bufferLimiter;
     private final AccumulatingBatchSender batchSender;
     private final DelayedAndHalfBatchSender delayedAndHalfSender;
     private final OrderedSender ordered;
     private final RecallAndTransactionRpcs rpcs;
     private final AtomicSend.ProducerContext atomicSendContext;
-    private final Optional<TransactionCheckRunner> checks;
+    private final Optional<TransactionCheckRunner> transactionCheckRunner;
     private final BrokerSessions sessions;
-    private final Map<String, TopicSendBacklogs> topics = new ConcurrentHashMap<>();
+    private final Map<String, TopicSendBacklogs> backlogsByTopic = new ConcurrentHashMap<>();
     /** The topics for which the broker may ask this producer whether an open transaction should commit or roll back. */
     private final Set<String> transactionTopics = ConcurrentHashMap.newKeySet();
 
@@ -93,7 +93,7 @@ public final class Producer implements AutoCloseable {
         this.client = client;
         this.options = options;
         this.signer = client.newSigner();
-        this.buffer = new SendBufferLimiter(options.bufferBytes());
+        this.bufferLimiter = new SendBufferLimiter(options.bufferBytes());
         ClusterLink link = client.link();
         MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.initialMessageIdCounter());
         var inFlight = new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax());
@@ -106,7 +106,8 @@ public final class Producer implements AutoCloseable {
                 new DelayedAndHalfBatchSender(context, client::newProducerId, client::initialMessageIdCounter);
         this.rpcs = new RecallAndTransactionRpcs(link, signer, options.deliveryTimeout());
         this.atomicSendContext = new AtomicSend.ProducerContext(link, signer, ids, options.deliveryTimeout());
-        this.checks = checker.map(transactionChecker -> new TransactionCheckRunner(transactionChecker, rpcs));
+        this.transactionCheckRunner =
+                checker.map(transactionChecker -> new TransactionCheckRunner(transactionChecker, rpcs));
         this.transactionTopics.addAll(checked);
         this.sessions = new BrokerSessions(link, signer, new SessionOwner());
         link.addRouteListener(routeListener);
@@ -150,7 +151,7 @@ public final class Producer implements AutoCloseable {
         SendListener told = client.observers().observeSend(message, listener);
         try {
             if (!tryEnqueue(message, told, half)) {
-                told.failed(buffer.full());
+                told.failed(bufferLimiter.bufferFullException());
             }
         } catch (ArgosyException e) {
             told.failed(e);
@@ -168,7 +169,7 @@ public final class Producer implements AutoCloseable {
         SendListener told = observers.isEmpty() ? null : observers.observeSend(message, new SendFuture());
         try {
             if (!tryEnqueue(message, told, false)) {
-                throw buffer.full().copy();
+                throw bufferLimiter.bufferFullException().copy();
             }
         } catch (ArgosyException e) {
             if (told != null) {
@@ -212,7 +213,7 @@ public final class Producer implements AutoCloseable {
      */
     public CompletableFuture<Transaction> sendInTransactionAsync(Message message) {
         SendFuture stored = new SendFuture();
-        if (checks.isPresent() && transactionTopics.add(message.topic())) {
+        if (transactionCheckRunner.isPresent() && transactionTopics.add(message.topic())) {
             sessions.resendSettings();
         }
         submit(message, stored, true);
@@ -252,7 +253,7 @@ public final class Producer implements AutoCloseable {
 
     /** Returns the number of bytes that this producer has accepted and the cluster has not yet acknowledged. */
     public long bufferedBytes() {
-        return buffer.usedBytes();
+        return bufferLimiter.usedBytes();
     }
 
     /**
@@ -267,13 +268,13 @@ public final class Producer implements AutoCloseable {
         closed = true;
         if (!CallbackDeadlockGuard.isInCallback()
                 && !CallbackDeadlockGuard.awaitCompletion(flushAll(), options.deliveryTimeout())) {
-            log.warn("producer closed with {} bytes not sent or not acknowledged", buffer.usedBytes());
+            log.warn("producer closed with {} bytes not sent or not acknowledged", bufferLimiter.usedBytes());
         }
-        buffer.close();
+        bufferLimiter.close();
         batchSender.close();
         delayedAndHalfSender.close();
         ordered.close();
-        checks.ifPresent(TransactionCheckRunner::close);
+        transactionCheckRunner.ifPresent(TransactionCheckRunner::close);
         client.link().removeRouteListener(routeListener);
         sessions.close();
         client.unregisterResource(this);
@@ -289,18 +290,21 @@ public final class Producer implements AutoCloseable {
             throw new ArgosyException.Closed("the producer is closed");
         }
         int bodyBytes = message.body().remaining();
-        checkBody(bodyBytes);
-        int messageBytes = bodyBytes + attributeBytes(message);
+        checkBodySize(bodyBytes);
+        int messageBytes = bodyBytes + validateAndMeasureAttributes(message);
         TopicSendBacklogs topic = backlogsOf(message.topic());
-        boolean single = half || OrderedSender.handles(message);
-        int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : AccumulatingBatchSender.OVERHEAD_BYTES);
+        boolean single = half || OrderedSender.handlesMessage(message);
+        int heldBytes = messageBytes
+                + (single
+                        ? OrderedSender.PER_MESSAGE_OVERHEAD_BYTES
+                        : AccumulatingBatchSender.PER_MESSAGE_OVERHEAD_BYTES);
         // Never wait for buffer space inside a send callback: the callback runs on the thread that frees that space.
         if (options.maxBlock().isZero() || CallbackDeadlockGuard.isInCallback()) {
-            if (!buffer.tryAcquire(heldBytes)) {
+            if (!bufferLimiter.tryAcquire(heldBytes)) {
                 return false;
             }
         } else {
-            buffer.acquire(heldBytes, options.maxBlock());
+            bufferLimiter.acquire(heldBytes, options.maxBlock());
         }
         try {
             if (single && delayedAndHalfSender.add(message, half, messageBytes, listener, heldBytes)) {
@@ -316,7 +320,7 @@ public final class Producer implements AutoCloseable {
             }
             return true;
         } catch (CallFailure e) {
-            buffer.release(heldBytes);
+            bufferLimiter.release(heldBytes);
             throw ArgosyException.of(e);
         }
     }
@@ -325,7 +329,7 @@ public final class Producer implements AutoCloseable {
      * Validates a message's tag, keys and properties, and returns their approximate encoded size. Validating in the
      * client keeps one invalid message from making the broker reject a whole batch.
      */
-    private static int attributeBytes(Message message) {
+    private static int validateAndMeasureAttributes(Message message) {
         if (message.tag().isEmpty()
                 && message.keys().isEmpty()
                 && message.properties().isEmpty()) {
@@ -361,7 +365,7 @@ public final class Producer implements AutoCloseable {
         return CodedOutputStream.computeStringSizeNoTag(text);
     }
 
-    private void checkBody(int sizeBytes) {
+    private void checkBodySize(int sizeBytes) {
         if (sizeBytes == 0) {
             throw new ArgosyException.Refused(
                     "the message has no body; give it at least one byte", Code.MESSAGE_BODY_EMPTY_VALUE);
@@ -375,12 +379,12 @@ public final class Producer implements AutoCloseable {
     }
 
     private TopicSendBacklogs backlogsOf(String name) {
-        TopicSendBacklogs known = topics.get(name);
+        TopicSendBacklogs known = backlogsByTopic.get(name);
         if (known != null) {
             return known;
         }
         TopicRoute route = client.route(name, routeTimeout());
-        TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batchSender.newTopicBacklogs(route));
+        TopicSendBacklogs queues = backlogsByTopic.computeIfAbsent(name, topic -> batchSender.newTopicBacklogs(route));
         route.brokerGroups().forEach(sessions::ensureSession);
         return queues;
     }
@@ -391,7 +395,7 @@ public final class Producer implements AutoCloseable {
     }
 
     private void onRouteUpdate(TopicRoute route) {
-        TopicSendBacklogs known = topics.get(route.topic());
+        TopicSendBacklogs known = backlogsByTopic.get(route.topic());
         if (known != null) {
             batchSender.updateRoute(known, route);
             delayedAndHalfSender.updateRoute(route);
@@ -422,7 +426,7 @@ public final class Producer implements AutoCloseable {
 
         @Override
         public void releaseBuffer(long sizeBytes) {
-            buffer.release(sizeBytes);
+            bufferLimiter.release(sizeBytes);
         }
 
         @Override
@@ -468,7 +472,7 @@ public final class Producer implements AutoCloseable {
 
         @Override
         public void onTransactionCheck(String brokerGroup, RecoverOrphanedTransactionCommand command) {
-            checks.ifPresent(runner -> runner.onCheck(brokerGroup, command));
+            transactionCheckRunner.ifPresent(runner -> runner.onCheck(brokerGroup, command));
         }
     }
 

@@ -76,8 +76,8 @@ public final class PullConsumer implements AutoCloseable {
                 builder.rebalanceListener,
                 buffer,
                 sessions::ensureSession);
-        this.routeWatcher =
-                new AssignedTopicRouteWatcher(link, offsets::resumeOffset, this::startAddedQueue, buffer::stopQueue);
+        this.routeWatcher = new AssignedTopicRouteWatcher(
+                link, offsets::resumeOffset, this::startReadingAddedQueue, buffer::stopQueue);
         client.registerResource(this);
     }
 
@@ -145,7 +145,7 @@ public final class PullConsumer implements AutoCloseable {
      */
     public void assign(QueueRef queue, long offset) {
         subscriptions.requireUnsubscribed(queue.topic());
-        requireInRoute(queue);
+        requireQueueInRoute(queue);
         startReading(queue, offset);
     }
 
@@ -154,7 +154,7 @@ public final class PullConsumer implements AutoCloseable {
      * application has meanwhile assigned that queue itself, unassigned all queues of the topic, or subscribed to the
      * topic.
      */
-    private void startAddedQueue(QueueRef queue, long offset) {
+    private void startReadingAddedQueue(QueueRef queue, long offset) {
         Set<QueueRef> assigned = assigned();
         if (!subscriptions.topics().contains(queue.topic())
                 && !assigned.contains(queue)
@@ -244,9 +244,9 @@ public final class PullConsumer implements AutoCloseable {
      */
     public void commit() {
         List<CompletableFuture<UpdateOffsetResponse>> responses = new ArrayList<>();
-        buffer.validPositions()
-                .forEach((queue, position) -> responses.add(
-                        offsets.commit(queue, position.offset(), position.groupUuid(), offsets.defaultTimeout())));
+        buffer.committablePositions()
+                .forEach((queue, position) -> responses.add(offsets.commit(
+                        queue, position.offset(), position.brokerGroupUuid(), offsets.defaultTimeout())));
         responses.forEach(ArgosyClient::await);
         subscriptions.onCommitted();
     }
@@ -258,7 +258,7 @@ public final class PullConsumer implements AutoCloseable {
      * @throws IllegalStateException if the queue has moved to another consumer
      */
     public void commit(QueueRef queue, long offset) {
-        requireInRoute(queue);
+        requireQueueInRoute(queue);
         if (subscriptions.topics().contains(queue.topic()) && !assigned().contains(queue)) {
             throw new IllegalStateException("another consumer of the group now reads " + queue);
         }
@@ -267,7 +267,7 @@ public final class PullConsumer implements AutoCloseable {
 
     /** Returns the consumer group's committed offset, or empty if the group has never committed one for this queue. */
     public OptionalLong committed(QueueRef queue) {
-        requireInRoute(queue);
+        requireQueueInRoute(queue);
         return ArgosyClient.await(offsets.committedOffset(queue));
     }
 
@@ -287,7 +287,7 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     private long queryOffset(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
-        requireInRoute(queue);
+        requireQueueInRoute(queue);
         return ArgosyClient.await(offsets.queryOffset(queue, policy, time));
     }
 
@@ -315,7 +315,7 @@ public final class PullConsumer implements AutoCloseable {
      * Throws if the queue's broker group does not host the topic, according to the topic's route. Called before a
      * request about the queue is sent.
      */
-    private void requireInRoute(QueueRef queue) {
+    private void requireQueueInRoute(QueueRef queue) {
         Collection<String> groups =
                 client.route(queue.topic(), link.settings().requestTimeout()).brokerGroups();
         if (!groups.contains(queue.group())) {

@@ -66,7 +66,7 @@ public final class PushConsumer implements AutoCloseable {
      * The shortened long-polling timeout that is used while other receive requests wait for cache space. A receive
      * request keeps its reserved space until it returns, so a long wait would block the others.
      */
-    private static final Duration SHORT_POLL = Duration.ofSeconds(1);
+    private static final Duration SHORT_POLL_TIMEOUT = Duration.ofSeconds(1);
 
     private static final long SHORT_RETRY_MILLIS = 20;
     private static final long LONG_RETRY_MILLIS = 1_000;
@@ -76,15 +76,15 @@ public final class PushConsumer implements AutoCloseable {
     private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(5);
 
     /** The minimum interval between two logged stack traces of listener failures. */
-    private static final long STACK_TRACE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long STACK_TRACE_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ArgosyClient client;
     private final ClusterLink link;
-    private final Map<String, Filter> topics;
+    private final Map<String, Filter> filtersByTopic;
     private final MessageListener listener;
     private final int cacheMessagesMax;
     private final int receivesPerBrokerGroup;
-    private final boolean reportsFailures;
+    private final boolean reportsFailureTextToBroker;
     private final Duration closeTimeout;
     private final ReceiveAndAckRpcs rpcs;
     private final LeaseRenewer leases;
@@ -97,7 +97,7 @@ public final class PushConsumer implements AutoCloseable {
     /** The latest route of each topic. */
     private final Map<String, TopicRoute> routes = new ConcurrentHashMap<>();
 
-    private final Map<ReceiveLoopKey, ReceiveLoop> loops = new ConcurrentHashMap<>();
+    private final Map<ReceiveLoopKey, ReceiveLoop> receiveLoops = new ConcurrentHashMap<>();
     private final Consumer<TopicRoute> routeListener = this::onRouteUpdate;
     private volatile RetryDelays retryDelays = RetryDelays.DEFAULT;
     private volatile Duration longPollTimeout = Duration.ofSeconds(20);
@@ -112,7 +112,7 @@ public final class PushConsumer implements AutoCloseable {
     private PushConsumer(Builder builder, MessageListener listener) {
         this.client = builder.client;
         this.link = client.link();
-        this.topics = Map.copyOf(builder.topics);
+        this.filtersByTopic = Map.copyOf(builder.filtersByTopic);
         this.listener = client.observers().observeListener(builder.group, listener);
         this.cacheMessagesMax = builder.cacheMessagesMax;
         this.prefetch = new PrefetchLimiter(
@@ -120,7 +120,7 @@ public final class PushConsumer implements AutoCloseable {
                         builder.cacheMessagesMax, builder.cacheBytesMax, builder.concurrency, builder.receivesPerGroup),
                 link::nanoTime);
         this.receivesPerBrokerGroup = builder.receivesPerGroup;
-        this.reportsFailures = builder.reportsFailures;
+        this.reportsFailureTextToBroker = builder.reportsFailureTextToBroker;
         this.closeTimeout = builder.closeTimeout;
         this.nextStackTraceNanos = new AtomicLong(link.nanoTime());
         RequestHeaderSigner signer = client.newConcurrentConsumerSigner();
@@ -132,7 +132,7 @@ public final class PushConsumer implements AutoCloseable {
         this.sessions = new BrokerSessions(link, signer, new SessionOwner(signer.namespace(), builder.group));
         client.registerResource(this);
         link.addRouteListener(routeListener);
-        topics.keySet().forEach(this::start);
+        filtersByTopic.keySet().forEach(this::start);
     }
 
     /** Returns the number of received messages that are waiting for the listener or being processed by it. */
@@ -152,7 +152,7 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     private void onRouteUpdate(TopicRoute route) {
-        if (!topics.containsKey(route.topic()) || closed) {
+        if (!filtersByTopic.containsKey(route.topic()) || closed) {
             return;
         }
         routes.put(route.topic(), route);
@@ -160,7 +160,7 @@ public final class PushConsumer implements AutoCloseable {
             sessions.ensureSession(brokerGroup);
             for (int i = 0; i < receivesPerBrokerGroup; i++) {
                 ReceiveLoop loop = new ReceiveLoop(route.topic(), brokerGroup, i);
-                if (loops.putIfAbsent(new ReceiveLoopKey(route.topic(), brokerGroup, i), loop) == null) {
+                if (receiveLoops.putIfAbsent(new ReceiveLoopKey(route.topic(), brokerGroup, i), loop) == null) {
                     loop.requestNext();
                 }
             }
@@ -182,8 +182,8 @@ public final class PushConsumer implements AutoCloseable {
          */
         private String attemptId = UUID.randomUUID().toString();
 
-        private int reservedMessages;
-        private long requestedNanos;
+        private int reservedCacheSlots;
+        private long requestedAtNanos;
 
         /** Whether the last receive request failed because its broker group does not have the topic. */
         private boolean topicMissing;
@@ -206,16 +206,16 @@ public final class PushConsumer implements AutoCloseable {
             if (closed) {
                 return;
             }
-            reservedMessages = messagesMax;
-            requestedNanos = link.nanoTime();
+            reservedCacheSlots = messagesMax;
+            requestedAtNanos = link.nanoTime();
             stream = rpcs.receive(
                             new ReceiveAndAckRpcs.ReceiveOptions(
                                     topic,
                                     brokerGroup,
-                                    topics.getOrDefault(topic, Filter.ALL),
-                                    reservedMessages,
+                                    filtersByTopic.getOrDefault(topic, Filter.ALL),
+                                    reservedCacheSlots,
                                     Optional.empty(),
-                                    prefetch.hasWaiters() ? SHORT_POLL : longPollTimeout,
+                                    prefetch.hasWaiters() ? SHORT_POLL_TIMEOUT : longPollTimeout,
                                     attemptId),
                             this)
                     .orElse(null);
@@ -236,14 +236,14 @@ public final class PushConsumer implements AutoCloseable {
             }
             long nowNanos = link.nanoTime();
             prefetch.onReceived(
-                    reservedMessages,
+                    reservedCacheSlots,
                     messages.size(),
                     messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
             messages.forEach(message -> submit(message, leases.startRenewing(message, nowNanos)));
             // If the broker returned no messages almost immediately, pause before the next request to avoid a busy
             // loop.
-            boolean early =
-                    messages.isEmpty() && nowNanos - requestedNanos < TimeUnit.MILLISECONDS.toNanos(SHORT_RETRY_MILLIS);
+            boolean early = messages.isEmpty()
+                    && nowNanos - requestedAtNanos < TimeUnit.MILLISECONDS.toNanos(SHORT_RETRY_MILLIS);
             if (early) {
                 link.trySchedule(SHORT_RETRY_MILLIS, this::requestNext);
             } else {
@@ -253,7 +253,7 @@ public final class PushConsumer implements AutoCloseable {
 
         @Override
         public void onFailure(CallFailure failure) {
-            prefetch.onReceived(reservedMessages, 0, 0);
+            prefetch.onReceived(reservedCacheSlots, 0, 0);
             if (closed || link.isClosed()) {
                 return;
             }
@@ -261,7 +261,7 @@ public final class PushConsumer implements AutoCloseable {
             // because a name server that has just started may omit a healthy broker group.
             TopicRoute route = routes.get(topic);
             if (route != null && !route.brokerGroups().contains(brokerGroup)) {
-                loops.remove(new ReceiveLoopKey(topic, brokerGroup, loopIndex));
+                receiveLoops.remove(new ReceiveLoopKey(topic, brokerGroup, loopIndex));
                 return;
             }
             log.debug("receive failed topic={} reason={}", topic, failure.getMessage());
@@ -287,7 +287,7 @@ public final class PushConsumer implements AutoCloseable {
      * still fit in half of the cache. It is lowered if they would not fit in the whole cache.
      */
     private int nextReceiveBatchSize() {
-        int loopsNow = Math.max(1, loops.size());
+        int loopsNow = Math.max(1, receiveLoops.size());
         int large = Math.max(defaultBatchSize, Math.min(BATCH_MAX, cacheMessagesMax / (2 * loopsNow)));
         return Math.max(1, Math.min(large, cacheMessagesMax / loopsNow));
     }
@@ -298,7 +298,7 @@ public final class PushConsumer implements AutoCloseable {
         } catch (RejectedExecutionException e) {
             // The executor rejects tasks because the consumer is closing. The broker redelivers the message once it
             // learns that the consumer has closed.
-            drop(message);
+            discardUnconsumedMessage(message);
         } catch (OutOfMemoryError e) {
             // The operating system cannot start another thread right now.
             log.warn("no thread for a listener, trying again message={}", message, e);
@@ -308,7 +308,7 @@ public final class PushConsumer implements AutoCloseable {
 
     private void consume(ReceivedMessage message, Lease lease) {
         if (closed || !leases.isRenewing(lease)) {
-            drop(message);
+            discardUnconsumedMessage(message);
             return;
         }
         try {
@@ -358,7 +358,7 @@ public final class PushConsumer implements AutoCloseable {
         long nowNanos = link.nanoTime();
         long dueNanos = nextStackTraceNanos.get();
         if (nowNanos - dueNanos >= 0
-                && nextStackTraceNanos.compareAndSet(dueNanos, nowNanos + STACK_TRACE_INTERVAL_NANOS)) {
+                && nextStackTraceNanos.compareAndSet(dueNanos, nowNanos + STACK_TRACE_LOG_INTERVAL_NANOS)) {
             log.warn("listener failed message={} attempt={}", message, message.deliveryAttempt(), thrown);
         } else {
             log.warn(
@@ -370,14 +370,14 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     private String failureText(Throwable thrown) {
-        return reportsFailures ? ConsumerFailureText.of(thrown) : "";
+        return reportsFailureTextToBroker ? ConsumerFailureText.of(thrown) : "";
     }
 
     /**
      * Discards a message that the listener has not seen. A closing consumer keeps renewing the lease, because the broker
      * may count an expired lease as a delivery attempt.
      */
-    private void drop(ReceivedMessage message) {
+    private void discardUnconsumedMessage(ReceivedMessage message) {
         prefetch.onMessageDropped(message.bodySizeBytes());
     }
 
@@ -394,10 +394,10 @@ public final class PushConsumer implements AutoCloseable {
         closed = true;
         try {
             link.removeRouteListener(routeListener);
-            loops.values().forEach(ReceiveLoop::cancel);
+            receiveLoops.values().forEach(ReceiveLoop::cancel);
             stopListeners();
             if (!CallbackDeadlockGuard.isInCallback()) {
-                CallbackDeadlockGuard.awaitCompletion(ackSender.idleFuture(), ACK_TIMEOUT);
+                CallbackDeadlockGuard.awaitCompletion(ackSender.allAcksCompleted(), ACK_TIMEOUT);
             }
             leases.close();
             sessions.close();
@@ -446,7 +446,7 @@ public final class PushConsumer implements AutoCloseable {
     private final class SessionOwner extends ConsumerSessionDescriptor {
 
         SessionOwner(String namespace, String group) {
-            super(ClientType.PUSH_CONSUMER, namespace, group, () -> topics, Optional.empty());
+            super(ClientType.PUSH_CONSUMER, namespace, group, () -> filtersByTopic, Optional.empty());
         }
 
         @Override
@@ -484,13 +484,13 @@ public final class PushConsumer implements AutoCloseable {
     public static final class Builder {
         private final ArgosyClient client;
         private final String group;
-        private final Map<String, Filter> topics = new LinkedHashMap<>();
+        private final Map<String, Filter> filtersByTopic = new LinkedHashMap<>();
         private @Nullable MessageListener listener;
         private int concurrency = 16;
         private int cacheMessagesMax = 1024;
         private long cacheBytesMax = 64L << 20;
         private int receivesPerGroup = 2;
-        private boolean reportsFailures = true;
+        private boolean reportsFailureTextToBroker = true;
         private Duration closeTimeout = Duration.ofSeconds(30);
         private Optional<ExecutorService> threads = Optional.empty();
 
@@ -510,7 +510,7 @@ public final class PushConsumer implements AutoCloseable {
          * @throws ArgosyException.Refused if the topic name is invalid
          */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(ArgumentChecks.requireValidTopic(topic), filter);
+            filtersByTopic.put(ArgumentChecks.requireValidTopic(topic), filter);
             return this;
         }
 
@@ -553,7 +553,7 @@ public final class PushConsumer implements AutoCloseable {
          * data.
          */
         public Builder reportFailures(boolean report) {
-            reportsFailures = report;
+            reportsFailureTextToBroker = report;
             return this;
         }
 
@@ -588,7 +588,7 @@ public final class PushConsumer implements AutoCloseable {
          * @throws IllegalStateException if no listener or no topic was set
          */
         public PushConsumer build() {
-            if (listener == null || topics.isEmpty()) {
+            if (listener == null || filtersByTopic.isEmpty()) {
                 throw new IllegalStateException("a push consumer needs a listener and at least one topic");
             }
             return new PushConsumer(this, listener);

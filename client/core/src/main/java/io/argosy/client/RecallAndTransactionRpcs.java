@@ -28,7 +28,7 @@ final class RecallAndTransactionRpcs {
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final Duration timeout;
-    private final TransactionDecisionSender ends;
+    private final TransactionDecisionSender decisionSender;
 
     /**
      * Creates the RPCs of one producer.
@@ -39,7 +39,7 @@ final class RecallAndTransactionRpcs {
         this.link = link;
         this.signer = signer;
         this.timeout = timeout;
-        this.ends = new TransactionDecisionSender(link, signer, timeout);
+        this.decisionSender = new TransactionDecisionSender(link, signer, timeout);
     }
 
     /**
@@ -47,10 +47,11 @@ final class RecallAndTransactionRpcs {
      * consumers.
      */
     CompletableFuture<Boolean> recall(String topic, String recallHandle) {
-        return link.staleRoutes().callWithRetry(List.of(topic), timeout, () -> recallByRoute(topic, recallHandle));
+        return link.staleRoutes()
+                .callWithRetry(List.of(topic), timeout, () -> lookUpRouteAndRecall(topic, recallHandle));
     }
 
-    private CompletableFuture<Boolean> recallByRoute(String topic, String recallHandle) {
+    private CompletableFuture<Boolean> lookUpRouteAndRecall(String topic, String recallHandle) {
         return link.route(topic, timeout).thenCompose(route -> {
             if (route.brokerGroups().isEmpty()) {
                 throw ArgosyException.of(MissingQueueErrors.noWritableQueue(topic));
@@ -93,7 +94,7 @@ final class RecallAndTransactionRpcs {
     CompletableFuture<Void> endTransaction(SendReceipt half, TransactionDecision decision) {
         Optional<PendingMessageTicket> ticket = half.ticket();
         if (ticket.isPresent()) {
-            return ends.endTransaction(half.queue(), ticket.get(), decision == TransactionDecision.COMMIT);
+            return decisionSender.endTransaction(half.queue(), ticket.get(), decision == TransactionDecision.COMMIT);
         }
         return endTransaction(
                 half.queue().group(),
@@ -117,7 +118,7 @@ final class RecallAndTransactionRpcs {
             case ROLLBACK -> TransactionResolution.ROLLBACK;
             case UNKNOWN -> TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED;
         };
-        return ends.endTransaction(
+        return decisionSender.endTransaction(
                 brokerGroup, transaction.setResolution(resolution).build());
     }
 }

@@ -39,7 +39,7 @@ final class ReceiveAndAckRpcs {
     /** The queue ID that a receive request carries to let the broker choose the queues to deliver from. */
     private static final int ANY_QUEUE = -1;
 
-    private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
+    private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE_METHOD =
             MarshallerOverrides.withAliasingMarshaller(MessagingServiceGrpc.getReceiveMessageMethod());
 
     private final ClusterLink link;
@@ -110,7 +110,7 @@ final class ReceiveAndAckRpcs {
         return ServerStreamingCall.start(
                 link,
                 receive.brokerGroup,
-                RECEIVE,
+                RECEIVE_METHOD,
                 request.build(),
                 signer,
                 what,

@@ -26,19 +26,19 @@ final class SendBufferLimiter {
 
     private volatile boolean closed;
 
-    private final ArgosyException.BufferFull full;
+    private final ArgosyException.BufferFull bufferFullException;
 
     SendBufferLimiter(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.full = new ArgosyException.BufferFull(bufferFullMessage("is full"), false);
+        this.bufferFullException = new ArgosyException.BufferFull(bufferFullMessage("is full"), false);
     }
 
     /**
      * Returns the "buffer full" exception for sends that do not wait for space. One instance is reused, because very
      * many sends can fail under overload.
      */
-    ArgosyException.BufferFull full() {
-        return full;
+    ArgosyException.BufferFull bufferFullException() {
+        return bufferFullException;
     }
 
     /**

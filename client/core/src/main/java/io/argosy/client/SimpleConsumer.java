@@ -38,27 +38,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class SimpleConsumer implements AutoCloseable {
 
-    private static final long PAUSE_MILLIS = 50;
+    private static final long RECEIVE_RETRY_DELAY_MILLIS = 50;
 
     /**
      * The grace period for which a {@code receive} call keeps retrying after its deadline if replicas do not respond.
      * It gives the call time to reach a working replica.
      */
-    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long RETRY_GRACE_AFTER_DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ArgosyClient client;
     private final ClusterLink link;
-    private final Map<String, Filter> topics;
+    private final Map<String, Filter> filtersByTopic;
     private final Duration awaitDuration;
     private final ReceiveAndAckRpcs rpcs;
     private final BrokerSessions sessions;
-    private final AtomicInteger nextTarget = new AtomicInteger();
+    private final AtomicInteger nextReceiveTargetIndex = new AtomicInteger();
     private volatile boolean closed;
 
     private SimpleConsumer(Builder builder) {
         this.client = builder.client;
         this.link = client.link();
-        this.topics = Map.copyOf(builder.topics);
+        this.filtersByTopic = Map.copyOf(builder.filtersByTopic);
         this.awaitDuration = builder.awaitDuration;
         RequestHeaderSigner signer = client.newSigner();
         this.rpcs = new ReceiveAndAckRpcs(link, signer, builder.group, Duration.ofSeconds(10));
@@ -69,7 +69,7 @@ public final class SimpleConsumer implements AutoCloseable {
                         ClientType.SIMPLE_CONSUMER,
                         signer.namespace(),
                         builder.group,
-                        () -> topics,
+                        () -> filtersByTopic,
                         Optional.of(awaitDuration)));
         client.registerResource(this);
     }
@@ -122,7 +122,7 @@ public final class SimpleConsumer implements AutoCloseable {
          */
         private volatile boolean firstPassOverBrokerGroups;
 
-        private final AtomicInteger roundRobin = new AtomicInteger();
+        private final AtomicInteger roundRobinCounter = new AtomicInteger();
 
         private volatile String topic = "";
         private final AtomicInteger emptyReceives = new AtomicInteger();
@@ -153,14 +153,15 @@ public final class SimpleConsumer implements AutoCloseable {
             TopicLocation location = turn.location;
             topic = location.topic();
             spansBrokerGroups = turn.brokerGroupCount > 1;
-            firstPassOverBrokerGroups = spansBrokerGroups && roundRobin.getAndIncrement() < turn.brokerGroupCount;
+            firstPassOverBrokerGroups =
+                    spansBrokerGroups && roundRobinCounter.getAndIncrement() < turn.brokerGroupCount;
             Duration left =
                     Duration.ofNanos(firstPassOverBrokerGroups ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
             stream = rpcs.receive(
                     new ReceiveAndAckRpcs.ReceiveOptions(
                             location.topic(),
                             location.brokerGroup(),
-                            topics.getOrDefault(location.topic(), Filter.ALL),
+                            filtersByTopic.getOrDefault(location.topic(), Filter.ALL),
                             messagesMax,
                             Optional.of(invisibleDuration),
                             left,
@@ -170,9 +171,12 @@ public final class SimpleConsumer implements AutoCloseable {
 
         @Override
         public void onResponse(List<ReceivedMessage> messages) {
-            boolean hasTime = deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
+            boolean hasTime =
+                    deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(RECEIVE_RETRY_DELAY_MILLIS);
             boolean continues = messages.isEmpty() && spansBrokerGroups && (firstPassOverBrokerGroups || hasTime);
-            if (!(continues && link.trySchedule(firstPassOverBrokerGroups ? 0 : PAUSE_MILLIS, this::sendRequest))) {
+            if (!(continues
+                    && link.trySchedule(
+                            firstPassOverBrokerGroups ? 0 : RECEIVE_RETRY_DELAY_MILLIS, this::sendRequest))) {
                 result.complete(messages);
             }
         }
@@ -183,7 +187,10 @@ public final class SimpleConsumer implements AutoCloseable {
             if (StaleRouteRefresher.isStaleRoute(failure)) {
                 link.staleRoutes().refreshRepeatedly(topic);
                 link.staleRoutes()
-                        .refreshForRetry(topic, emptyReceives.getAndIncrement(), deadlineNanos + GRACE_NANOS)
+                        .refreshForRetry(
+                                topic,
+                                emptyReceives.getAndIncrement(),
+                                deadlineNanos + RETRY_GRACE_AFTER_DEADLINE_NANOS)
                         .thenAccept(retry -> {
                             if (retry) {
                                 sendRequest();
@@ -193,8 +200,8 @@ public final class SimpleConsumer implements AutoCloseable {
                         });
                 return;
             }
-            boolean again = reason.retryable() && link.nanoTime() - deadlineNanos < GRACE_NANOS;
-            if (!again || !link.trySchedule(PAUSE_MILLIS, this::sendRequest)) {
+            boolean again = reason.retryable() && link.nanoTime() - deadlineNanos < RETRY_GRACE_AFTER_DEADLINE_NANOS;
+            if (!again || !link.trySchedule(RECEIVE_RETRY_DELAY_MILLIS, this::sendRequest)) {
                 result.completeExceptionally(reason);
             }
         }
@@ -269,7 +276,7 @@ public final class SimpleConsumer implements AutoCloseable {
 
     /** Returns every pair of subscribed topic and broker group, in a fixed order. The list is never empty. */
     private CompletableFuture<List<ReceiveTarget>> receiveTargets() {
-        List<CompletableFuture<TopicRoute>> routes = topics.keySet().stream()
+        List<CompletableFuture<TopicRoute>> routes = filtersByTopic.keySet().stream()
                 .map(topic -> link.route(topic, link.settings().requestTimeout()))
                 .toList();
         return CompletableFuture.allOf(routes.toArray(CompletableFuture[]::new)).thenApply(known -> {
@@ -296,10 +303,10 @@ public final class SimpleConsumer implements AutoCloseable {
      */
     private ReceiveTarget pickTarget(List<ReceiveTarget> locations) {
         List<ReceiveTarget> reachable = locations.stream()
-                .filter(turn -> !link.isDown(turn.location.brokerGroup()))
+                .filter(turn -> !link.isBrokerGroupDown(turn.location.brokerGroup()))
                 .toList();
         List<ReceiveTarget> choice = reachable.isEmpty() ? locations : reachable;
-        return choice.get(Math.floorMod(nextTarget.getAndIncrement(), choice.size()));
+        return choice.get(Math.floorMod(nextReceiveTargetIndex.getAndIncrement(), choice.size()));
     }
 
     /** A topic and broker group to receive from, with the number of broker groups that the topic spans. */
@@ -309,7 +316,7 @@ public final class SimpleConsumer implements AutoCloseable {
     public static final class Builder {
         private final ArgosyClient client;
         private final String group;
-        private final Map<String, Filter> topics = new LinkedHashMap<>();
+        private final Map<String, Filter> filtersByTopic = new LinkedHashMap<>();
         private Duration awaitDuration = Duration.ofSeconds(20);
 
         Builder(ArgosyClient client, String group) {
@@ -328,7 +335,7 @@ public final class SimpleConsumer implements AutoCloseable {
          * @throws ArgosyException.Refused if the topic name is invalid
          */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(ArgumentChecks.requireValidTopic(topic), filter);
+            filtersByTopic.put(ArgumentChecks.requireValidTopic(topic), filter);
             return this;
         }
 
@@ -344,7 +351,7 @@ public final class SimpleConsumer implements AutoCloseable {
          * @throws IllegalStateException if no topic was subscribed to
          */
         public SimpleConsumer build() {
-            if (topics.isEmpty()) {
+            if (filtersByTopic.isEmpty()) {
                 throw new IllegalStateException("subscribe to at least one topic");
             }
             return new SimpleConsumer(this);

@@ -28,7 +28,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
 
     boolean create(CreateTopicRequest request) {
         String name = request.getName();
-        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = targets.describeCluster();
         if (!describeInEachBrokerGroup(cluster.availableGroups(), name).isEmpty()) {
             return false;
         }
@@ -64,7 +64,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
 
     void alter(AlterTopicRequest change) {
         String name = change.getName();
-        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = targets.describeCluster();
         if (!TopicChangePlanner.toleratesDownGroups(change)) {
             cluster.requireAllAvailable("would not get the queues or the type of topic " + name);
         }
@@ -76,11 +76,11 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
             throw AdminBrokerGroupTargets.topicNotFound(name);
         }
         TopicChangePlanner whole = new TopicChangePlanner(change, places);
-        whole.problem().ifPresent(problem -> {
+        whole.validationError().ifPresent(problem -> {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
         TopicChangePlanner.reservedSpaceCheckRequest(change)
-                .ifPresent(check -> targets.requestEach(
+                .ifPresent(check -> targets.sendToEachBrokerGroup(
                                 places.keySet(),
                                 AdminGrpc.getAlterTopicMethod(),
                                 any -> check,
@@ -88,8 +88,8 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                         .forEach((where, response) -> requireReservedSpaceApplied(
                                 check.getReserveBytes(), where, response.getTopic(), "nothing was changed: ")));
         Map<String, AlterTopicRequest> requests =
-                whole.requests(targets.calls().now().toEpochMilli());
-        Map<String, AlterTopicResponse> done = targets.requestEach(
+                whole.requestsByBrokerGroup(targets.calls().now().toEpochMilli());
+        Map<String, AlterTopicResponse> done = targets.sendToEachBrokerGroup(
                 requests.keySet(),
                 AdminGrpc.getAlterTopicMethod(),
                 where -> requireNonNull(requests.get(where)),
@@ -127,7 +127,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                 DeleteTopicRequest.newBuilder().setName(name).build();
         // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
         Map<String, DescribeTopicResponse> places = describeInEachBrokerGroup(targets.brokerGroups(), name);
-        targets.requestEach(
+        targets.sendToEachBrokerGroup(
                 places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
         return !places.isEmpty();
     }
@@ -146,7 +146,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
     Map<String, DescribeTopicResponse> describeInEachBrokerGroup(List<String> brokerGroups, String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();
-        return targets.requestEach(
+        return targets.sendToEachBrokerGroup(
                 brokerGroups, AdminGrpc.getDescribeTopicMethod(), any -> request, "describing topic " + name);
     }
 
@@ -154,8 +154,8 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         Map<String, TopicDescription> all = new TreeMap<>();
         for (String brokerGroup : targets.brokerGroups()) {
             for (ListedTopic topic :
-                    targets.forGroup(brokerGroup, "listing topics").topics("", true)) {
-                long messages = topic.figures().orElseThrow().getMessages();
+                    targets.adminForBrokerGroup(brokerGroup, "listing topics").topics("", true)) {
+                long messages = topic.statistics().orElseThrow().getMessages();
                 all.merge(
                         topic.name(),
                         TopicDescription.of(brokerGroup, topic.settings(), messages),

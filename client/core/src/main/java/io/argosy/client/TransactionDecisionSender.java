@@ -64,13 +64,13 @@ final class TransactionDecisionSender {
         }
     }
 
-    private record Decision(PendingMessageTicket ticket, boolean commit) {}
+    private record Decision(PendingMessageTicket halfMessageTicket, boolean commit) {}
 
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final Duration timeout;
-    private final Map<String, IdDecisionQueue> idQueues = new ConcurrentHashMap<>();
-    private final Map<String, TicketDecisionQueue> ticketQueues = new ConcurrentHashMap<>();
+    private final Map<String, IdDecisionQueue> idDecisionQueuesByBrokerGroup = new ConcurrentHashMap<>();
+    private final Map<String, TicketDecisionQueue> ticketDecisionQueuesByBrokerGroup = new ConcurrentHashMap<>();
 
     /**
      * Creates the sender for one producer.
@@ -84,7 +84,8 @@ final class TransactionDecisionSender {
     }
 
     CompletableFuture<Void> endTransaction(String brokerGroup, EndTransactionRequest request) {
-        return idQueues.computeIfAbsent(brokerGroup, IdDecisionQueue::new)
+        return idDecisionQueuesByBrokerGroup
+                .computeIfAbsent(brokerGroup, IdDecisionQueue::new)
                 .add(request, request.getTopic().getName());
     }
 
@@ -93,7 +94,7 @@ final class TransactionDecisionSender {
      * broker.
      */
     CompletableFuture<Void> endTransaction(QueueRef queue, PendingMessageTicket ticket, boolean commit) {
-        return ticketQueues
+        return ticketDecisionQueuesByBrokerGroup
                 .computeIfAbsent(queue.group(), TicketDecisionQueue::new)
                 .add(new Decision(ticket, commit), queue.topic());
     }
@@ -112,7 +113,7 @@ final class TransactionDecisionSender {
         }
 
         /** Returns how many commits and rollbacks the next request may carry. Called with this queue's monitor held. */
-        abstract int decisionsMax(long nowNanos);
+        abstract int decisionsPerRequestMax(long nowNanos);
 
         /**
          * Sends the given commits and rollbacks. When the response arrives, an implementation calls {@link #sendNext}
@@ -139,7 +140,7 @@ final class TransactionDecisionSender {
             List<PendingDecision<T>> late = new ArrayList<>(0);
             long now = link.nanoTime();
             synchronized (this) {
-                int endsMax = decisionsMax(now);
+                int endsMax = decisionsPerRequestMax(now);
                 while (!pendingDecisions.isEmpty() && ends.size() < endsMax) {
                     PendingDecision<T> next = pendingDecisions.remove();
                     (next.deadlineNanos - now > 0 ? ends : late).add(next);
@@ -184,7 +185,7 @@ final class TransactionDecisionSender {
         }
 
         @Override
-        int decisionsMax(long nowNanos) {
+        int decisionsPerRequestMax(long nowNanos) {
             return BATCHED_MESSAGE_DECISIONS_MAX;
         }
 
@@ -214,8 +215,8 @@ final class TransactionDecisionSender {
                 Decision first = ends.get(begin).decision;
                 if (i == ends.size() || !isConsecutive(ends.get(i).decision, ends.get(i - 1).decision)) {
                     request.addRuns(TicketRun.newBuilder()
-                            .setTopicId(first.ticket.topicId())
-                            .setFirstTicket(first.ticket.number())
+                            .setTopicId(first.halfMessageTicket.topicId())
+                            .setFirstTicket(first.halfMessageTicket.number())
                             .setCount(i - begin)
                             .setCommit(first.commit));
                     begin = i;
@@ -225,8 +226,8 @@ final class TransactionDecisionSender {
         }
 
         private static boolean isConsecutive(Decision next, Decision before) {
-            return next.ticket.number() == before.ticket.number() + 1
-                    && next.ticket.topicId() == before.ticket.topicId()
+            return next.halfMessageTicket.number() == before.halfMessageTicket.number() + 1
+                    && next.halfMessageTicket.topicId() == before.halfMessageTicket.topicId()
                     && next.commit == before.commit;
         }
     }
@@ -242,16 +243,16 @@ final class TransactionDecisionSender {
          */
         private long unbatchedUntilNanos;
 
-        private boolean unbatched;
+        private boolean batchingDisabled;
 
         IdDecisionQueue(String brokerGroup) {
             super(brokerGroup);
         }
 
         @Override
-        int decisionsMax(long nowNanos) {
-            unbatched &= unbatchedUntilNanos - nowNanos > 0;
-            return unbatched ? 1 : DECISIONS_PER_REQUEST_MAX;
+        int decisionsPerRequestMax(long nowNanos) {
+            batchingDisabled &= unbatchedUntilNanos - nowNanos > 0;
+            return batchingDisabled ? 1 : DECISIONS_PER_REQUEST_MAX;
         }
 
         @Override
@@ -289,7 +290,7 @@ final class TransactionDecisionSender {
                 boolean unknown = failure != null && isUnimplemented(failure);
                 if (unknown) {
                     synchronized (this) {
-                        unbatched = true;
+                        batchingDisabled = true;
                         unbatchedUntilNanos = link.nanoTime() + UNBATCHED_FALLBACK_NANOS;
                     }
                 }

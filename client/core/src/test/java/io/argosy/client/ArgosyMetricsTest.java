@@ -38,7 +38,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
 
     @Test
     void everySendMethodIsCountedOnceAndTaggedWithItsOutcome() {
-        cluster.onSend((replica, request) -> firstBody(request).equals("bad")
+        cluster.setSendHandler((replica, request) -> firstBody(request).equals("bad")
                 ? Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_MESSAGE_TAG))
                 : Optional.empty());
         Producer producer = client.producer().build();
@@ -119,7 +119,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     }
 
     @Test
-    void closeRemovesAllMetersAndSendWrappers() {
+    void closeRemovesAllMetersAndStopsInstrumentingSends() {
         ArgosyMetrics metrics = new ArgosyMetrics(client);
         metrics.bindTo(registry);
         client.producer().build().send(textMessage("t", "a"));

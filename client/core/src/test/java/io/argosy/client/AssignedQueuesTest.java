@@ -47,18 +47,18 @@ final class AssignedQueuesTest extends SimulationFixture {
                 .rebalanceListener(new RebalanceListener() {
                     @Override
                     public void assigned(Set<QueueRef> queues) {
-                        events.add("assigned " + ids(queues));
+                        events.add("assigned " + queueIds(queues));
                     }
 
                     @Override
                     public void revoked(Set<QueueRef> queues) {
-                        events.add("revoked " + ids(queues));
+                        events.add("revoked " + queueIds(queues));
                     }
                 })
                 .build();
     }
 
-    private static Set<Integer> ids(Set<QueueRef> queues) {
+    private static Set<Integer> queueIds(Set<QueueRef> queues) {
         Set<Integer> ids = new TreeSet<>();
         queues.forEach(queue -> ids.add(queue.queueId()));
         return ids;
@@ -72,31 +72,31 @@ final class AssignedQueuesTest extends SimulationFixture {
     }
 
     private void installHandlers() {
-        server.serve(CallsGrpc.getShareQueuesMethod(), responses -> request -> {
+        server.registerMethod(CallsGrpc.getShareQueuesMethod(), responses -> request -> {
             if (!Set.copyOf(lastRequest.getHeldList()).equals(Set.copyOf(request.getHeldList()))) {
                 events.add("holds " + new TreeSet<>(request.getHeldList()));
             }
             lastRequest = request;
-            respondOnChange(request, request.getWaitMillis(), responses);
+            respondWhenAssignmentChanges(request, request.getWaitMillis(), responses);
         });
-        server.serveUnary(
+        server.registerUnaryMethod(
                 MessagingServiceGrpc.getGetOffsetMethod(),
                 request -> GetOffsetResponse.newBuilder()
                         .setStatus(OK)
                         .setOffset(committedOffsets.getOrDefault(
                                 request.getMessageQueue().getId(), 0L))
                         .build());
-        server.serveUnary(
+        server.registerUnaryMethod(
                 MessagingServiceGrpc.getQueryOffsetMethod(),
                 request -> QueryOffsetResponse.newBuilder().setStatus(OK).build());
-        server.serveUnary(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
+        server.registerUnaryMethod(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
             events.add("committed " + request.getMessageQueue().getId() + " at " + request.getOffset());
             committedOffsets.put(request.getMessageQueue().getId(), request.getOffset());
             return UpdateOffsetResponse.newBuilder().setStatus(OK).build();
         });
     }
 
-    private void respondOnChange(
+    private void respondWhenAssignmentChanges(
             ShareQueuesRequest request, long millisLeft, SimulatedHost.Outgoing<ShareQueuesResponse> responses) {
         if (millisLeft <= 0
                 || !Set.copyOf(request.getHeldList()).equals(assignedQueueIds)
@@ -107,7 +107,7 @@ final class AssignedQueuesTest extends SimulationFixture {
                     .build());
             responses.close(io.grpc.Status.OK);
         } else {
-            server.runAfter(10, () -> respondOnChange(request, millisLeft - 10, responses));
+            server.runAfter(10, () -> respondWhenAssignmentChanges(request, millisLeft - 10, responses));
         }
     }
 
@@ -148,7 +148,7 @@ final class AssignedQueuesTest extends SimulationFixture {
 
         assertThat(events)
                 .containsExactly("holds [0, 1]", "assigned [0, 1]", "revoked [1]", "committed 1 at 3", "holds [0]");
-        assertThat(ids(consumer.assigned())).containsExactly(0);
+        assertThat(queueIds(consumer.assigned())).containsExactly(0);
     }
 
     @Test
@@ -161,7 +161,7 @@ final class AssignedQueuesTest extends SimulationFixture {
         pollFor(consumer, Duration.ofSeconds(1));
 
         assertThat(events).contains("revoked [1]", "assigned [3]").noneMatch(event -> event.startsWith("committed 0"));
-        assertThat(ids(consumer.assigned())).containsExactly(0, 2, 3);
+        assertThat(queueIds(consumer.assigned())).containsExactly(0, 2, 3);
     }
 
     @Test
@@ -172,34 +172,34 @@ final class AssignedQueuesTest extends SimulationFixture {
 
         server.freeze();
         pollFor(consumer, Duration.ofSeconds(5));
-        assertThat(ids(consumer.assigned())).containsExactly(0, 1);
+        assertThat(queueIds(consumer.assigned())).containsExactly(0, 1);
         pollFor(consumer, Duration.ofSeconds(4));
         assertThat(consumer.assigned()).isEmpty();
         assertThat(events).containsExactly("holds [0, 1]", "assigned [0, 1]", "revoked [0, 1]");
 
         server.thaw();
         pollFor(consumer, Duration.ofSeconds(8));
-        assertThat(ids(consumer.assigned())).containsExactly(0, 1);
+        assertThat(queueIds(consumer.assigned())).containsExactly(0, 1);
         assertThat(committedOffsets).isEmpty();
     }
 
     @Test
-    void applicationThatStoppedPollingLosesItsQueuesAndGetsQueuesAgainWhenItPolls() {
+    void consumerThatStopsPollingLosesItsQueuesUntilPollingResumes() {
         assignedQueueIds = Set.of(0);
         PullConsumer consumer = subscribedConsumer();
         pollFor(consumer, Duration.ofSeconds(1));
 
         time.advance(Duration.ofMinutes(4));
-        assertThat(ids(consumer.assigned())).containsExactly(0);
+        assertThat(queueIds(consumer.assigned())).containsExactly(0);
         time.advance(Duration.ofMinutes(2));
         assertThat(consumer.assigned()).isEmpty();
 
         pollFor(consumer, Duration.ofSeconds(3));
-        assertThat(ids(consumer.assigned())).containsExactly(0);
+        assertThat(queueIds(consumer.assigned())).containsExactly(0);
     }
 
     @Test
-    void rejectionAfterSubscribingIsThrownOnceFromPoll() {
+    void brokerRejectionAfterSubscribingFailsExactlyOnePoll() {
         PullConsumer consumer = subscribedConsumer();
         status = Status.newBuilder()
                 .setCode(Code.FORBIDDEN)

@@ -2,7 +2,7 @@ package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.StoredLog.StoredMessage;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.HashSet;
@@ -47,8 +47,8 @@ final class ClientFaultRecoveryTest {
 
     private static void assertOutcomesMatchLog(FaultInjectedClient client) {
         for (int queue = 0; queue < FaultInjectedClient.QUEUE_COUNT; queue++) {
-            List<Stored> stored = client.storedMessages(queue);
-            List<String> bodies = stored.stream().map(Stored::body).toList();
+            List<StoredMessage> stored = client.storedMessages(queue);
+            List<String> bodies = stored.stream().map(StoredMessage::body).toList();
             Set<String> kept = new HashSet<>(bodies);
             assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
             int number = queue;
@@ -65,7 +65,7 @@ final class ClientFaultRecoveryTest {
         }
     }
 
-    private static void assertOutcomeMatchesLog(SendRecord message, List<Stored> stored, Set<String> kept) {
+    private static void assertOutcomeMatchesLog(SendRecord message, List<StoredMessage> stored, Set<String> kept) {
         assertThat(message.outcomeCount).as("%s", message).isEqualTo(1);
         if (message.receipt != null) {
             assertThat(kept).as("%s", message).contains(message.body);
@@ -88,8 +88,9 @@ final class ClientFaultRecoveryTest {
         assertContainsAll("push consumer", client.pushedBodies, all);
         assertContainsAll("simple consumer", client.receivedBodies, all);
         for (int queue = 0; queue < FaultInjectedClient.QUEUE_COUNT; queue++) {
-            List<String> bodies =
-                    client.storedMessages(queue).stream().map(Stored::body).toList();
+            List<String> bodies = client.storedMessages(queue).stream()
+                    .map(StoredMessage::body)
+                    .toList();
             assertSameMessages("pull consumer", client.pulledBodies.get(queue), bodies);
             assertSameMessages("pull consumer with a filter", client.filteredBodies.get(queue), bodies);
         }

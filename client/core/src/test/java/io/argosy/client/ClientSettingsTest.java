@@ -26,7 +26,7 @@ final class ClientSettingsTest {
     ClientSettingsTest() throws IOException {}
 
     @Test
-    void blankSettingsCountAsUnsetButKeepTlsEnabled() {
+    void blankSettingsCountAsUnsetButBlankCertificatePathsEnableTls() {
         try (ArgosyClient client = builder.namespace(" ")
                 .accessKey("", "")
                 .trustedCertificates(EMPTY_PATH)
@@ -68,7 +68,7 @@ final class ClientSettingsTest {
     }
 
     @Test
-    void routeLookupSucceedsWithZeroMaxBlock() {
+    void firstSendWaitsForTheRouteEvenIfTheMaxBlockTimeIsZero() {
         cluster.createTopic("t", 1);
         try (ArgosyClient client = builder.build()) {
             Producer producer = client.producer().buffer(1 << 20, Duration.ZERO).build();

@@ -53,13 +53,14 @@ final class ConsumersTest extends FakeClusterFixture {
             consumer.ack(messages);
         }
 
-        assertThat(cluster.acks).singleElement().satisfies(request -> {
+        assertThat(cluster.ackRequests).singleElement().satisfies(request -> {
             assertThat(request.getEntriesCount()).isEqualTo(2);
             assertThat(request.getGroup().getName()).isEqualTo("g");
         });
-        assertThat(cluster.receives.peek().getFilterExpression().getExpression())
+        assertThat(cluster.receiveRequests.peek().getFilterExpression().getExpression())
                 .isEqualTo("x || y");
-        assertThat(cluster.receives.peek().getInvisibleDuration().getSeconds()).isEqualTo(30);
+        assertThat(cluster.receiveRequests.peek().getInvisibleDuration().getSeconds())
+                .isEqualTo(30);
     }
 
     /** The notification times out after one second, which a slow machine may exceed. */
@@ -108,7 +109,7 @@ final class ConsumersTest extends FakeClusterFixture {
             consumer.ack(message);
         }
 
-        assertThat(cluster.acks.peek().getEntries(0).getReceiptHandle()).startsWith("handle-new-");
+        assertThat(cluster.ackRequests.peek().getEntries(0).getReceiptHandle()).startsWith("handle-new-");
     }
 
     @Test
@@ -131,7 +132,7 @@ final class ConsumersTest extends FakeClusterFixture {
             List<ReceivedMessage> received = new ArrayList<>();
             Thread waiting = new Thread(() -> received.addAll(consumer.receive(1, INVISIBLE_DURATION)));
             waiting.start();
-            await().until(() -> !cluster.receives.isEmpty());
+            await().until(() -> !cluster.receiveRequests.isEmpty());
             cluster.kill(1);
             cluster.leader(2);
             cluster.publish("t", "late");
@@ -171,25 +172,25 @@ final class ConsumersTest extends FakeClusterFixture {
             }
             return body.equals("no") ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
         })) {
-            await().until(() -> cluster.telemetry.size() >= 1);
+            await().until(() -> cluster.telemetryCommands.size() >= 1);
             for (int i = 0; i < 100; i++) {
                 cluster.publish("t", "m" + i);
             }
             cluster.publish("t", "bad");
             cluster.publish("t", "no");
 
-            await().until(() -> seen.size() == 102 && cluster.changes.size() == 2);
+            await().until(() -> seen.size() == 102 && cluster.changeInvisibleDurationRequests.size() == 2);
             await().until(() -> ackCount() == 100);
             await().until(() -> consumer.cachedMessages() == 0);
         }
 
-        assertThat(cluster.changes)
+        assertThat(cluster.changeInvisibleDurationRequests)
                 .allSatisfy(change ->
                         assertThat(change.getInvisibleDuration().getSeconds()).isIn(1L, 7L));
-        assertThat(cluster.changes)
+        assertThat(cluster.changeInvisibleDurationRequests)
                 .extracting(ConsumerFailureText::readFrom)
                 .containsExactlyInAnyOrder("java.lang.IllegalStateException: cannot do this one", "");
-        assertThat(cluster.receives)
+        assertThat(cluster.receiveRequests)
                 .allSatisfy(receive -> assertThat(receive.getAutoRenew()).isTrue());
     }
 
@@ -201,10 +202,10 @@ final class ConsumersTest extends FakeClusterFixture {
             throw new AssertionError("not as expected");
         });
         try (consumer) {
-            await().until(() -> !cluster.changes.isEmpty());
+            await().until(() -> !cluster.changeInvisibleDurationRequests.isEmpty());
         }
 
-        assertThat(cluster.changes)
+        assertThat(cluster.changeInvisibleDurationRequests)
                 .extracting(ConsumerFailureText::readFrom)
                 .containsOnly("java.lang.AssertionError: not as expected");
     }
@@ -220,7 +221,8 @@ final class ConsumersTest extends FakeClusterFixture {
             await().until(cluster.nextAckErrors::isEmpty);
         }
 
-        assertThat(cluster.acks.size() + cluster.changes.size()).isEqualTo(3);
+        assertThat(cluster.ackRequests.size() + cluster.changeInvisibleDurationRequests.size())
+                .isEqualTo(3);
     }
 
     @Test
@@ -251,10 +253,12 @@ final class ConsumersTest extends FakeClusterFixture {
                 })
                 .build();
         try (consumer) {
-            await().until(() -> !cluster.changes.isEmpty());
+            await().until(() -> !cluster.changeInvisibleDurationRequests.isEmpty());
         }
 
-        assertThat(cluster.changes).extracting(ConsumerFailureText::readFrom).containsOnly("");
+        assertThat(cluster.changeInvisibleDurationRequests)
+                .extracting(ConsumerFailureText::readFrom)
+                .containsOnly("");
     }
 
     @Test
@@ -302,14 +306,14 @@ final class ConsumersTest extends FakeClusterFixture {
 
     /** Messages may have been in flight when the leader failed. The same attempt ID gets them again. */
     @Test
-    void pushConsumerReusesItsAttemptIdUntilItReceivesMessages() {
+    void pushConsumerReusesTheReceiveAttemptIdUntilMessagesArrive() {
         cluster.leaderless = true;
         try (PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
                 .receivesPerGroup(1)
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build()) {
-            await().until(() -> cluster.receives.size() >= 3);
+            await().until(() -> cluster.receiveRequests.size() >= 3);
             assertThat(attemptIds()).hasSize(1);
 
             cluster.publish("t", "a");
@@ -402,13 +406,13 @@ final class ConsumersTest extends FakeClusterFixture {
     }
 
     private Stream<String> attemptIds() {
-        return cluster.receives.stream()
+        return cluster.receiveRequests.stream()
                 .map(ReceiveMessageRequest::getAttemptId)
                 .distinct();
     }
 
     private long ackCount() {
-        return cluster.acks.stream()
+        return cluster.ackRequests.stream()
                 .mapToLong(request -> request.getEntriesCount())
                 .sum();
     }

@@ -80,7 +80,7 @@ final class DeadGroupTest extends SimulationFixture {
     void inFlightMessagesFailOverToAnotherBrokerGroupAfterTwoSecondsWithTheSameIds() {
         sendMessagesAndAwait();
         List<String> seenByFirst = new ArrayList<>();
-        failingHost().serve(ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> request -> {
+        failingHost().registerMethod(ProduceFetchRpcDescriptors.SERVER_SIDE_PRODUCE_METHOD, responses -> request -> {
             for (var range : request.batches()) {
                 ByteBuffer bytes = ByteBuffer.wrap(request.bytes(), range.offset(), range.sizeBytes());
                 var checked = (CompactBatch.CheckResult.Valid) CompactBatch.check(bytes.slice());
@@ -199,7 +199,8 @@ final class DeadGroupTest extends SimulationFixture {
         "PROXY_TIMEOUT, INVALID_RECEIPT_HANDLE, false",
         "HA_NOT_AVAILABLE, FORBIDDEN, false"
     })
-    void rejectedAtomicSendRetryHasAnUnknownOutcome(Code before, Code then, boolean unknown) {
+    void rejectedAtomicSendRetryHasAnUnknownOutcomeIfTheFirstAttemptMayBeStored(
+            Code before, Code then, boolean unknown) {
         serveAtomicSends(firstGroup, List.of(before, then).iterator()::next);
 
         assertThatThrownBy(this::sendAtomically)
@@ -208,7 +209,7 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void atomicSendRetryWithAReassignedInputHasAnUnknownOutcome() {
+    void atomicSendRetryRejectedForAStaleReceiptHandleHasAnUnknownOutcome() {
         AtomicReference<Code> code = new AtomicReference<>(Code.PROXY_TIMEOUT);
         serveAtomicSends(firstGroup, code::get);
         AtomicSend step = producer.atomicSend().add(Message.of("t", new byte[1]));
@@ -223,7 +224,7 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     private static void serveAtomicSends(SimulatedGroup group, Supplier<Code> codes) {
-        group.hosts().get(0).serveUnary(CallsGrpc.getSendTogetherMethod(), request -> {
+        group.hosts().get(0).registerUnaryMethod(CallsGrpc.getSendTogetherMethod(), request -> {
             Code code = codes.get();
             return SendTogetherResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(code))
@@ -235,7 +236,7 @@ final class DeadGroupTest extends SimulationFixture {
     /** Makes the failing host respond to receives with the code, and returns their counter. */
     private AtomicInteger serveReceives(Code code) {
         AtomicInteger receives = new AtomicInteger();
-        failingHost().serveUnary(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
+        failingHost().registerUnaryMethod(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
             receives.incrementAndGet();
             return ReceiveMessageResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(code))
@@ -276,7 +277,7 @@ final class DeadGroupTest extends SimulationFixture {
         receives.set(0);
         time.advance(Duration.ofSeconds(5));
         assertThat(receives.get()).isZero();
-        assertThat(client.link().isDown("g1")).isTrue();
+        assertThat(client.link().isBrokerGroupDown("g1")).isTrue();
 
         cluster.add(firstGroup);
         time.advance(Duration.ofSeconds(31));
@@ -338,13 +339,13 @@ final class DeadGroupTest extends SimulationFixture {
         third.hosts().get(0).kill();
         third.setLeader(0);
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(8), () -> client.link().isDown("g3")))
+        assertThat(time.awaitWithin(Duration.ofSeconds(8), () -> client.link().isBrokerGroupDown("g3")))
                 .isFalse();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void assignedTopicResumesAtItsOffsetsWhenTheSameBrokerGroupReturns(boolean same) {
+    void pullOffsetsAreKeptOnlyIfTheSameBrokerGroupReturnsToTheRoute(boolean same) {
         Map<QueueRef, Long> begun = new HashMap<>();
         AssignedTopicRouteWatcher whole = new AssignedTopicRouteWatcher(
                 client.link(), queue -> CompletableFuture.completedFuture(0L), begun::put, queue -> OptionalLong.of(7));
@@ -357,7 +358,7 @@ final class DeadGroupTest extends SimulationFixture {
         if (!same) {
             var group = GroupView.newBuilder().setName("g1").setGroupUuid(ByteString.copyFromUtf8("new"));
             var response = DescribeClusterResponse.newBuilder().addGroups(group).build();
-            failingHost().serveUnary(ClusterGrpc.getDescribeClusterMethod(), request -> response);
+            failingHost().registerUnaryMethod(ClusterGrpc.getDescribeClusterMethod(), request -> response);
         }
         failingHost().start();
         cluster.add(firstGroup);
@@ -390,7 +391,7 @@ final class DeadGroupTest extends SimulationFixture {
         return IntStream.range(0, 4)
                 .mapToObj(queue -> group.log().queueMessages("t", queue))
                 .flatMap(List::stream)
-                .map(StoredLog.Stored::messageId)
+                .map(StoredLog.StoredMessage::messageId)
                 .toList();
     }
 

@@ -20,7 +20,7 @@ final class DeliveryTimeoutTest extends SimulationFixture {
     /** A message that was sent just before its timeout would be stored and still fail. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void inFlightMessageHasAnUnknownOutcomeAndAQueuedMessageIsNotSent(boolean ordered) {
+    void timeoutFailsInFlightSendsAsUnknownOutcomeAndQueuedSendsAsNotSent(boolean ordered) {
         SimulatedHost replica = cluster.createBrokerGroup("g1", 1).hosts().get(0);
         Producer producer = connect("g1-1", 1)
                 .producer()
@@ -45,7 +45,7 @@ final class DeliveryTimeoutTest extends SimulationFixture {
     /** The first attempt may be stored in a topic that is deleted before the retry and later undeleted. */
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "true, true"})
-    void rejectedRetryKeepsTheOutcomeUnknown(boolean ordered, boolean compact) {
+    void possiblyStoredSendHasAnUnknownOutcomeEvenIfTheRetryIsRejected(boolean ordered, boolean compact) {
         SimulatedGroup group = cluster.createBrokerGroup("g1", 1);
         if (compact) {
             group.enableBatchVersion2();

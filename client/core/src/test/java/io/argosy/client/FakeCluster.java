@@ -131,11 +131,12 @@ final class FakeCluster implements AutoCloseable {
     /** Batches of each request on a produce stream. */
     final List<Integer> batchCountsPerRequest = new CopyOnWriteArrayList<>();
 
-    final ConcurrentLinkedQueue<TelemetryCommand> telemetry = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<TelemetryCommand> telemetryCommands = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<String> terminatedClients = new ConcurrentLinkedQueue<>();
-    final ConcurrentLinkedQueue<AckMessageRequest> acks = new ConcurrentLinkedQueue<>();
-    final ConcurrentLinkedQueue<ChangeInvisibleDurationRequest> changes = new ConcurrentLinkedQueue<>();
-    final ConcurrentLinkedQueue<ReceiveMessageRequest> receives = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<AckMessageRequest> ackRequests = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<ChangeInvisibleDurationRequest> changeInvisibleDurationRequests =
+            new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<ReceiveMessageRequest> receiveRequests = new ConcurrentLinkedQueue<>();
     /** The next response with messages ends after the first one, as if the connection to the leader had failed. */
     final AtomicBoolean truncateNextResponse = new AtomicBoolean();
     /** The codes for the next acknowledgements and changes of the invisible duration. */
@@ -143,7 +144,7 @@ final class FakeCluster implements AutoCloseable {
     /** Receives end at once, with no message. */
     volatile boolean leaderless;
 
-    final ConcurrentLinkedQueue<EndTransactionRequest> endRequests = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<EndTransactionRequest> endTransactionRequests = new ConcurrentLinkedQueue<>();
 
     /** Open telemetry streams. */
     final List<StreamObserver<TelemetryCommand>> telemetryStreams = new CopyOnWriteArrayList<>();
@@ -152,7 +153,7 @@ final class FakeCluster implements AutoCloseable {
     private final Map<String, Message> pendingMessages = new ConcurrentHashMap<>();
 
     /** How transactions ended, by their id. */
-    private final Map<String, TransactionResolution> resolutions = new ConcurrentHashMap<>();
+    private final Map<String, TransactionResolution> transactionResolutions = new ConcurrentHashMap<>();
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Server> servers = new ArrayList<>();
@@ -167,7 +168,7 @@ final class FakeCluster implements AutoCloseable {
     private final Map<String, List<Message>> visibleMessages = new HashMap<>();
 
     /** The messages of each receive attempt. A retry gets them again, because the first response may be lost. */
-    private final Map<String, List<Message>> messagesByAttempt = new HashMap<>();
+    private final Map<String, List<Message>> messagesByReceiveAttemptId = new HashMap<>();
     /** Fetches give compact batches. */
     volatile boolean servesCompactBatches;
 
@@ -222,7 +223,7 @@ final class FakeCluster implements AutoCloseable {
         return ServerServiceDefinition.builder(BulkGrpc.SERVICE_NAME)
                 .addMethod(fetch)
                 .addMethod(
-                        ProduceFetchRpcDescriptors.PRODUCE_SERVER,
+                        ProduceFetchRpcDescriptors.SERVER_SIDE_PRODUCE_METHOD,
                         ServerCalls.asyncBidiStreamingCall(messaging::produce))
                 .build();
     }
@@ -306,13 +307,13 @@ final class FakeCluster implements AutoCloseable {
     }
 
     /** Scripts the responses to sends. If the script returns empty, the messages are stored. */
-    void onSend(BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> script) {
+    void setSendHandler(BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> script) {
         sendResponseOverride = script;
     }
 
     /** Stores matching sends only after the latch has opened. */
     void blockMatchingSends(CountDownLatch latch, Predicate<SendMessageRequest> matches) {
-        onSend((replica, request) -> {
+        setSendHandler((replica, request) -> {
             if (matches.test(request)) {
                 Background.await(latch);
             }
@@ -459,15 +460,15 @@ final class FakeCluster implements AutoCloseable {
     }
 
     private synchronized Status resolveTransaction(EndTransactionRequest request) {
-        endRequests.add(request);
+        endTransactionRequests.add(request);
         Message half = pendingMessages.remove(request.getTransactionId());
         if (half != null) {
-            resolutions.put(request.getTransactionId(), request.getResolution());
+            transactionResolutions.put(request.getTransactionId(), request.getResolution());
             if (request.getResolution() == TransactionResolution.COMMIT) {
                 store(half);
             }
         }
-        boolean holds = request.getResolution() == resolutions.get(request.getTransactionId());
+        boolean holds = request.getResolution() == transactionResolutions.get(request.getTransactionId());
         return Statuses.of(holds ? Code.OK : Code.INVALID_TRANSACTION_ID);
     }
 
@@ -675,7 +676,7 @@ final class FakeCluster implements AutoCloseable {
             return new StreamObserver<>() {
                 @Override
                 public void onNext(TelemetryCommand command) {
-                    telemetry.add(command);
+                    telemetryCommands.add(command);
                     if (command.hasSettings()) {
                         Settings.Builder settings = command.getSettings().toBuilder();
                         synchronized (FakeCluster.this) {
@@ -702,7 +703,7 @@ final class FakeCluster implements AutoCloseable {
 
         @Override
         public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> response) {
-            receives.add(request);
+            receiveRequests.add(request);
             var call = (ServerCallStreamObserver<ReceiveMessageResponse>) response;
             String topic = request.getMessageQueue().getTopic().getName();
             List<Message> taken = new ArrayList<>();
@@ -711,7 +712,7 @@ final class FakeCluster implements AutoCloseable {
                         + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
                 List<Message> available = visibleMessages.computeIfAbsent(topic, name -> new ArrayList<>());
                 while (available.isEmpty()
-                        && !messagesByAttempt.containsKey(request.getAttemptId())
+                        && !messagesByReceiveAttemptId.containsKey(request.getAttemptId())
                         && System.nanoTime() < deadline
                         && !call.isCancelled()
                         && !dead
@@ -725,7 +726,7 @@ final class FakeCluster implements AutoCloseable {
                 if (call.isCancelled() || dead) {
                     return;
                 }
-                taken.addAll(messagesByAttempt.getOrDefault(request.getAttemptId(), List.of()));
+                taken.addAll(messagesByReceiveAttemptId.getOrDefault(request.getAttemptId(), List.of()));
                 int wanted = taken.isEmpty() ? request.getBatchSize() : 0;
                 while (!available.isEmpty() && taken.size() < wanted) {
                     Message message = available.remove(0);
@@ -737,7 +738,7 @@ final class FakeCluster implements AutoCloseable {
                             .build());
                 }
                 if (!taken.isEmpty()) {
-                    messagesByAttempt.put(request.getAttemptId(), taken);
+                    messagesByReceiveAttemptId.put(request.getAttemptId(), taken);
                 }
             }
             response.onNext(ReceiveMessageResponse.newBuilder()
@@ -762,7 +763,7 @@ final class FakeCluster implements AutoCloseable {
 
         @Override
         public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> response) {
-            acks.add(request);
+            ackRequests.add(request);
             AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(Statuses.of(nextAckCode()));
             for (var entry : request.getEntriesList()) {
                 Code code = entry.getReceiptHandle().startsWith("handle-") ? Code.OK : Code.INVALID_RECEIPT_HANDLE;
@@ -777,7 +778,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void changeInvisibleDuration(
                 ChangeInvisibleDurationRequest request, StreamObserver<ChangeInvisibleDurationResponse> response) {
-            changes.add(request);
+            changeInvisibleDurationRequests.add(request);
             response.onNext(ChangeInvisibleDurationResponse.newBuilder()
                     .setStatus(Statuses.of(nextAckCode()))
                     .setReceiptHandle("handle-new-" + request.getReceiptHandle())

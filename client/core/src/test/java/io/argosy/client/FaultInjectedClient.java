@@ -7,7 +7,7 @@ import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.StoredLog.StoredMessage;
 import io.argosy.client.sim.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -155,7 +155,7 @@ final class FaultInjectedClient {
         sending = false;
     }
 
-    List<Stored> storedMessages(int queue) {
+    List<StoredMessage> storedMessages(int queue) {
         return group.log().queueMessages(TOPIC, queue);
     }
 }

@@ -98,7 +98,7 @@ final class FetchingTest extends FakeClusterFixture {
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
         cluster.fetchResponseOverride = (replica, response) -> {
             asked.add(replica);
-            return isFirstContacted(replica) ? corruptResponse(response) : response;
+            return isFirstContactedReplica(replica) ? corruptResponse(response) : response;
         };
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
@@ -129,7 +129,7 @@ final class FetchingTest extends FakeClusterFixture {
     void consumerSwitchesReplicaIfAMessageIsMissing() {
         publish(100);
         cluster.fetchResponseOverride = (replica, response) ->
-                isFirstContacted(replica) ? withError(response, Code.HA_NOT_AVAILABLE) : response;
+                isFirstContactedReplica(replica) ? withError(response, Code.HA_NOT_AVAILABLE) : response;
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
 
@@ -211,7 +211,7 @@ final class FetchingTest extends FakeClusterFixture {
     private final AtomicInteger firstContactedReplicaId = new AtomicInteger();
 
     /** Mostly the leader, but the client need not know it yet. */
-    private boolean isFirstContacted(int replica) {
+    private boolean isFirstContactedReplica(int replica) {
         return firstContactedReplicaId.updateAndGet(first -> first == 0 ? replica : first) == replica;
     }
 

@@ -18,7 +18,7 @@ final class FewerQueuesTest extends SimulationFixture {
 
     @BeforeEach
     void reduceQueueCount() {
-        group.limitQueues(2);
+        group.limitAcceptedQueueCount(2);
     }
 
     @Test

@@ -48,7 +48,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     }
 
     @Test
-    void messageGroupIsSentAndTheBrokerChoosesTheQueue() {
+    void fifoSendCarriesTheMessageGroupAndLetsTheBrokerChooseTheQueue() {
         try (Producer producer = client.producer().build()) {
             SendReceipt receipt = producer.send(Message.builder("steps", "x".getBytes(UTF_8))
                     .messageGroup("order-7")
@@ -76,7 +76,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     @Tag(THREE_REPLICAS)
     void messageGroupOrderIsPreservedDespiteSendFailures() throws Exception {
         Random random = new Random(1);
-        cluster.onSend((replica, request) -> {
+        cluster.setSendHandler((replica, request) -> {
             int rejected = random.nextInt(2 * MESSAGE_GROUP_COUNT);
             if (rejected >= MESSAGE_GROUP_COUNT) {
                 return Optional.empty();
@@ -114,7 +114,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     @Test
     void onlyThePermanentlyRejectedMessageFails() {
         ByteString rejected = ByteString.copyFromUtf8("13");
-        cluster.onSend((replica, request) ->
+        cluster.setSendHandler((replica, request) ->
                 rejectMatching(request, Code.ILLEGAL_MESSAGE_GROUP, message -> rejected.equals(message.getBody())));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
@@ -134,7 +134,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     void allMessageTypesShareTheInFlightRequestLimit() {
         AtomicInteger inFlight = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
-        cluster.onSend((replica, request) -> {
+        cluster.setSendHandler((replica, request) -> {
             most.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
             // Long enough for others to arrive.
             LockSupport.parkNanos(1_000_000);

@@ -9,7 +9,7 @@ import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.StoredLog;
-import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.StoredLog.StoredMessage;
 import io.argosy.client.sim.VirtualTime;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.EndTransactionsRequest;
@@ -39,7 +39,7 @@ final class PendingMessageBatchesTest {
     private final VirtualTime time = new VirtualTime();
     private final SimulatedGroup group;
     private final Producer producer;
-    private final List<EndTransactionsRequest> ends = new ArrayList<>();
+    private final List<EndTransactionsRequest> endTransactionsRequests = new ArrayList<>();
     private final EndTransactionsResponse.Builder response =
             EndTransactionsResponse.newBuilder().setStatus(Status.newBuilder().setCode(Code.OK));
 
@@ -49,8 +49,8 @@ final class PendingMessageBatchesTest {
         SimulatedCluster cluster = new SimulatedCluster(network);
         group = cluster.createBrokerGroup("g1", 3);
         group.hosts()
-                .forEach(host -> host.serveUnary(CallsGrpc.getEndTransactionsMethod(), request -> {
-                    ends.add(request);
+                .forEach(host -> host.registerUnaryMethod(CallsGrpc.getEndTransactionsMethod(), request -> {
+                    endTransactionsRequests.add(request);
                     EndTransactionsResponse built = response.build();
                     response.clearFailures();
                     return built;
@@ -88,10 +88,10 @@ final class PendingMessageBatchesTest {
     }
 
     private Stream<TicketRun> endedTransactionRanges() {
-        return ends.stream().flatMap(request -> request.getRunsList().stream());
+        return endTransactionsRequests.stream().flatMap(request -> request.getRunsList().stream());
     }
 
-    private List<Stored> batchedMessages() {
+    private List<StoredMessage> batchedMessages() {
         return group.log().queueMessages("t", 0);
     }
 
@@ -111,7 +111,7 @@ final class PendingMessageBatchesTest {
     }
 
     @Test
-    void messagesAreUnbatchedUntilTheBrokerSupportsTheirBatches() {
+    void halfMessagesAreSentIndividuallyUntilTheBrokerSupportsBatchVersionTwo() {
         time.advance(Duration.ofSeconds(6));
         time.await(sendHalfMessage("before"));
 
@@ -139,8 +139,12 @@ final class PendingMessageBatchesTest {
         }
         sends.forEach(time::await);
 
-        assertThat(batchedMessages()).hasSize(300).extracting(Stored::messageId).doesNotHaveDuplicates();
-        assertThat(batchedMessages().stream().map(Stored::batch).distinct()).hasSize(6);
+        assertThat(batchedMessages())
+                .hasSize(300)
+                .extracting(StoredMessage::messageId)
+                .doesNotHaveDuplicates();
+        assertThat(batchedMessages().stream().map(StoredMessage::batch).distinct())
+                .hasSize(6);
         assertThat(batchedMessages())
                 .allSatisfy(stored -> assertThat(stored.batch().hasDelayedOrHalfMessages())
                         .isEqualTo(!stored.body().equals("now")));
@@ -156,7 +160,7 @@ final class PendingMessageBatchesTest {
                 .toList();
         SendReceipt last = time.await(sends.get(2));
 
-        Stored stored = batchedMessages().get(2);
+        StoredMessage stored = batchedMessages().get(2);
         assertThat(stored.indexInBatch()).isEqualTo(1);
         assertThat(stored.batch().dueMillis(1)).isEqualTo(due.toEpochMilli() - 2);
         assertThat(last.queueOffset()).isEqualTo(-1);
@@ -166,7 +170,7 @@ final class PendingMessageBatchesTest {
     }
 
     @Test
-    void messageThatWouldInvalidateABatchOrBeItsOnlyMessageIsSentIndividually() {
+    void delayedMessageThatCannotShareABatchIsSentIndividually() {
         enableBatchVersion2();
 
         List<CompletableFuture<?>> sends = List.of(
@@ -181,7 +185,7 @@ final class PendingMessageBatchesTest {
                         message("in order").messageGroup("g").build()));
         sends.forEach(time::await);
 
-        assertThat(batchedMessages()).extracting(Stored::body).containsExactly("in flight", "open");
+        assertThat(batchedMessages()).extracting(StoredMessage::body).containsExactly("in flight", "open");
         assertThat(unbatchedMessageBodies()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
     }
 
@@ -194,7 +198,9 @@ final class PendingMessageBatchesTest {
                 .toList()
                 .forEach(time::await);
 
-        assertThat(ends).extracting(EndTransactionsRequest::getBrokerGroup).containsOnly("g1");
+        assertThat(endTransactionsRequests)
+                .extracting(EndTransactionsRequest::getBrokerGroup)
+                .containsOnly("g1");
         assertThat(endedTransactionRanges())
                 .containsExactlyInAnyOrder(ticketRange(0, 1, true), ticketRange(1, 99, true));
     }

@@ -39,7 +39,7 @@ final class PrefetchLimiterTest {
     }
 
     @Test
-    void sizeLimitBlocksReceivesUntilTheMessagesAreFinished() {
+    void byteLimitBlocksReceivesUntilPrefetchedMessagesAreProcessed() {
         PrefetchLimiter limiter = limiter(10, 16);
         limiter.onReceived(0, 1, 1_000);
         reserve(limiter, "a", 1);

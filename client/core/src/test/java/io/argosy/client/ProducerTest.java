@@ -125,7 +125,7 @@ final class ProducerTest extends FakeClusterFixture {
         cluster.createTopic("wide", 100);
         CountDownLatch first = new CountDownLatch(1);
         AtomicInteger busy = new AtomicInteger(1);
-        cluster.onSend((replica, request) -> {
+        cluster.setSendHandler((replica, request) -> {
             String body = firstBody(request);
             if (body.equals("0")) {
                 Background.await(first);
@@ -242,7 +242,7 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void retryAfterABusyResponseKeepsMessageIdAndClientId() {
         AtomicInteger rejections = new AtomicInteger(3);
-        cluster.onSend((replica, request) -> rejections.getAndDecrement() > 0
+        cluster.setSendHandler((replica, request) -> rejections.getAndDecrement() > 0
                 ? Optional.of(FakeCluster.rejectionResponse(request, Code.TOO_MANY_REQUESTS))
                 : Optional.empty());
         try (Producer producer = client.producer().build()) {
@@ -260,7 +260,7 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void rejectedSendFailsImmediatelyWithTheReason() {
-        cluster.onSend(
+        cluster.setSendHandler(
                 (replica, request) -> Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_MESSAGE_TAG)));
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(textMessage("t", "x")))
@@ -275,7 +275,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void singleSenderDoesNotLingerButConcurrentSendersDo() throws Exception {
+    void lingerTimeAppliesOnlyToConcurrentSends() throws Exception {
         CountDownLatch response = new CountDownLatch(1);
         List<CompletableFuture<SendReceipt>> others = new ArrayList<>();
         cluster.blockMatchingSends(response, request -> firstBody(request).equals("c"));
@@ -421,7 +421,7 @@ final class ProducerTest extends FakeClusterFixture {
                 producer.send(textMessage("one", "warm too"));
                 assertThat(lastReplica()).isEqualTo(1);
             });
-            cluster.onSend((replica, request) -> {
+            cluster.setSendHandler((replica, request) -> {
                 if (replica == 1) {
                     frozen.countDown();
                     Background.await(thawed);
@@ -566,7 +566,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void waitingInsideACallbackIsRejectedInsteadOfHanging() throws Exception {
+    void blockingSendInsideACallbackThrowsInsteadOfDeadlocking() throws Exception {
         try (Producer producer = client.producer().build()) {
             producer.send(textMessage("t", "warm"));
             CountDownLatch go = new CountDownLatch(1);
@@ -623,7 +623,7 @@ final class ProducerTest extends FakeClusterFixture {
                 .build()) {
             producer.sendInTransaction(textMessage("t", "x"));
 
-            await().untilAsserted(() -> assertThat(cluster.telemetry).anySatisfy(command -> {
+            await().untilAsserted(() -> assertThat(cluster.telemetryCommands).anySatisfy(command -> {
                 assertThat(command.getSettings().getPublishing().getTopicsList())
                         .extracting(io.argosy.proto.v2.Resource::getName)
                         .containsExactly("t");
@@ -633,7 +633,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void topicWithManyQueuesKeepsQueueIdsIntact() {
+    void sendToAHighQueueIdReachesThatQueue() {
         cluster.createTopic("wide", 20_000);
         try (Producer producer = client.producer().build()) {
             for (int queue : List.of(0, 127, 128, 16_383, 16_384, 19_999)) {

@@ -25,18 +25,18 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */
-    private void readAndRestore(PullConsumer consumer) {
+    private void consumeThenRestoreBrokerGroup(PullConsumer consumer) {
         LongStream.range(0, 10).forEach(i -> cluster.publish("t", "m" + i));
         consumer.assign(QUEUE, 0);
         assertThat(client.link().fetchGroupUuid("g1").join()).isNotEmpty();
-        assertThat(offsets(consumer, 10)).hasSize(10);
+        assertThat(pollOffsets(consumer, 10)).hasSize(10);
         consumer.commit(QUEUE, 6);
         cluster.simulateRestoreWithNewUuid();
         LongStream.range(10, 15).forEach(i -> cluster.publish("t", "m" + i));
         assertThat(consumer.endOffset(QUEUE)).isEqualTo(15);
     }
 
-    private static List<Long> offsets(PullConsumer consumer, int count) {
+    private static List<Long> pollOffsets(PullConsumer consumer, int count) {
         List<Long> offsets = new ArrayList<>();
         await().until(() -> {
             consumer.poll(Duration.ofMillis(100)).forEach(message -> offsets.add(message.queueOffset()));
@@ -50,12 +50,12 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
     void preRestorePositionIsNotUsedForReading(boolean filtered) {
         Filter filter = filtered ? Filter.tags("a") : Filter.ALL;
         try (PullConsumer consumer = client.pullConsumer("g").filter(filter).build()) {
-            readAndRestore(consumer);
+            consumeThenRestoreBrokerGroup(consumer);
 
             assertThat(consumer.poll(Duration.ofMillis(400))).isEmpty();
             cluster.advertiseNewGroupUuid();
 
-            assertThat(offsets(consumer, 9)).containsExactly(6L, 7L, 8L, 9L, 10L, 11L, 12L, 13L, 14L);
+            assertThat(pollOffsets(consumer, 9)).containsExactly(6L, 7L, 8L, 9L, 10L, 11L, 12L, 13L, 14L);
             consumer.commit();
             assertThat(cluster.committedOffset("g", "t", 0)).isEqualTo(15);
         }
@@ -64,7 +64,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
     @Test
     void preRestorePositionIsNotCommitted() {
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
-            readAndRestore(consumer);
+            consumeThenRestoreBrokerGroup(consumer);
 
             assertThatThrownBy(consumer::commit)
                     .isInstanceOf(ArgosyException.Refused.class)

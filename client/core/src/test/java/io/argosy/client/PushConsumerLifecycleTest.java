@@ -52,7 +52,7 @@ final class PushConsumerLifecycleTest {
         return consumer;
     }
 
-    private static Thread startBlockedThread(Runnable close) {
+    private static Thread startThreadAndAwaitBlocked(Runnable close) {
         Thread thread = new Thread(close);
         thread.start();
         await().until(thread::getState, state -> state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING);
@@ -70,8 +70,8 @@ final class PushConsumerLifecycleTest {
         consumer.close();
 
         assertThat(consumer.cachedMessages()).isZero();
-        assertThat(cluster.acks).isEmpty();
-        assertThat(cluster.changes).isEmpty();
+        assertThat(cluster.ackRequests).isEmpty();
+        assertThat(cluster.changeInvisibleDurationRequests).isEmpty();
     }
 
     @Test
@@ -80,12 +80,12 @@ final class PushConsumerLifecycleTest {
             listenerLatch.await();
             return ConsumeResult.FAILURE;
         });
-        Thread closing = startBlockedThread(consumer::close);
+        Thread closing = startThreadAndAwaitBlocked(consumer::close);
 
         listenerLatch.countDown();
         closing.join();
 
-        assertThat(cluster.changes).hasSize(1);
+        assertThat(cluster.changeInvisibleDurationRequests).hasSize(1);
     }
 
     @ParameterizedTest
@@ -100,14 +100,14 @@ final class PushConsumerLifecycleTest {
             return ConsumeResult.SUCCESS;
         });
         if (consumerIsClosing) {
-            startBlockedThread(consumer::close);
+            startThreadAndAwaitBlocked(consumer::close);
         }
-        Thread closing = startBlockedThread(client::close);
+        Thread closing = startThreadAndAwaitBlocked(client::close);
 
         listenerLatch.countDown();
         closing.join();
 
-        assertThat(cluster.acks).hasSize(1);
+        assertThat(cluster.ackRequests).hasSize(1);
     }
 
     @Test

@@ -90,7 +90,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     @Test
     void messageOfALostResponseIsRedeliveredWhenItsLeaseExpires() {
         group.serveLeaseRenewals();
-        group.loseReceiveResponses(1);
+        group.dropReceiveResponses(1);
         publish(1);
         consumer(FAST_PROCESSING_TIME, firstConsumerOffsets).build();
 
@@ -101,7 +101,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     }
 
     @Test
-    void slowListenerKeepsItsMessageThroughAFailoverAndLostRenewals() {
+    void slowListenerKeepsItsLeaseDespiteAFailoverAndLostRenewalRequests() {
         group.serveLeaseRenewals();
         startSlowThenFastConsumer(Duration.ofMinutes(3));
         consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
@@ -110,25 +110,25 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.hosts().get(0).freeze();
         group.setLeader(2);
         time.advance(Duration.ofSeconds(60));
-        group.loseRenewals(4);
+        group.dropLeaseRenewals(4);
         time.advance(Duration.ofSeconds(90));
 
         assertThat(firstConsumerOffsets).containsExactly(0L);
         assertThat(secondConsumerOffsets).isEmpty();
-        int renewals = group.renewalRequests();
+        int renewals = group.leaseRenewalRequestCount();
         time.advance(Duration.ofMinutes(1));
-        assertThat(group.renewalRequests()).isEqualTo(renewals);
+        assertThat(group.leaseRenewalRequestCount()).isEqualTo(renewals);
     }
 
     @Test
-    void queuedMessageIsDroppedOnceItsLeaseHasEnded() {
+    void prefetchedMessageWithAnExpiredLeaseIsNotPassedToTheListener() {
         group.serveLeaseRenewals();
-        group.loseRenewals(Integer.MAX_VALUE);
+        group.dropLeaseRenewals(Integer.MAX_VALUE);
         PushConsumer slow = startSlowThenFastConsumer(Duration.ofMinutes(1));
         consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
 
         time.advance(Duration.ofSeconds(35));
-        group.loseRenewals(0);
+        group.dropLeaseRenewals(0);
         time.advance(Duration.ofMinutes(2));
 
         assertThat(secondConsumerOffsets).containsExactly(0L);
@@ -160,7 +160,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     }
 
     @Test
-    void closingConsumerKeepsRenewingItsPrefetchedMessages() {
+    void leasesOfPrefetchedMessagesAreRenewedWhileTheConsumerCloses() {
         group.serveLeaseRenewals();
         publish(1);
         PushConsumer closing = consumer(FAST_PROCESSING_TIME, firstConsumerOffsets)

@@ -9,7 +9,7 @@ import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.StoredLog.StoredMessage;
 import io.argosy.client.sim.VirtualTime;
 import io.argosy.proto.v2.Code;
 import java.time.Duration;
@@ -129,7 +129,7 @@ final class StaleRouteTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PARTITION_KEY", "ORDERED", "ORDERED_IN_BATCHES"})
-    void orderHoldsIfAnotherLookupFindsTheNewRouteFirst(SendPath path) {
+    void reroutedSendsStayInOrderDespiteAConcurrentRouteRefresh(SendPath path) {
         connectProducer(path);
         time.await(send(path, 0));
 
@@ -154,7 +154,7 @@ final class StaleRouteTest {
                         .log()
                         .queueMessages("t", sends.get(299).join().queue().queueId())
                         .stream()
-                        .map(Stored::body)
+                        .map(StoredMessage::body)
                         .toList()
                 : newGroup.sendLog().storedMessages().stream()
                         .map(message -> message.getBody().toStringUtf8())

@@ -63,7 +63,7 @@ final class TransactionsTest extends FakeClusterFixture {
 
         assertThat(cluster.storedMessages("payments")).hasSize(1_000);
         assertThat(cluster.arrivals.size()).isLessThan(500);
-        assertThat(cluster.endRequests).hasSizeGreaterThanOrEqualTo(1_000);
+        assertThat(cluster.endTransactionRequests).hasSizeGreaterThanOrEqualTo(1_000);
         int together = cluster.transactionCountsPerEndRequest.stream()
                 .mapToInt(Integer::intValue)
                 .sum();
@@ -82,21 +82,21 @@ final class TransactionsTest extends FakeClusterFixture {
                         },
                         "payments")
                 .build()) {
-            await().untilAsserted(() -> assertThat(cluster.telemetry)
+            await().untilAsserted(() -> assertThat(cluster.telemetryCommands)
                     .anySatisfy(command -> assertThat(
                                     command.getSettings().getPublishing().getTopicsList())
                             .extracting(Resource::getName)
                             .containsExactly("payments")));
 
             for (String id : List.of("open", "broken", "done", "undone")) {
-                cluster.telemetryStreams.get(0).onNext(checkCommand(id));
+                cluster.telemetryStreams.get(0).onNext(transactionCheckCommand(id));
             }
 
-            await().until(() -> cluster.endRequests.size() == 2);
+            await().until(() -> cluster.endTransactionRequests.size() == 2);
             assertThat(producer.bufferedBytes()).isZero();
         }
 
-        assertThat(cluster.endRequests).allSatisfy(end -> {
+        assertThat(cluster.endTransactionRequests).allSatisfy(end -> {
             assertThat(end.getSource()).isEqualTo(TransactionSource.SOURCE_SERVER_CHECK);
             assertThat(end.getTopic().getName()).isEqualTo("payments");
             assertThat(end.getTransactionId()).isEqualTo("transaction-" + end.getMessageId());
@@ -106,7 +106,7 @@ final class TransactionsTest extends FakeClusterFixture {
         });
     }
 
-    private static TelemetryCommand checkCommand(String id) {
+    private static TelemetryCommand transactionCheckCommand(String id) {
         return TelemetryCommand.newBuilder()
                 .setRecoverOrphanedTransactionCommand(RecoverOrphanedTransactionCommand.newBuilder()
                         .setTransactionId("transaction-" + id)

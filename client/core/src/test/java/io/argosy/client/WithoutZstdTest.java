@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** A program that has excluded zstd-jni from its dependencies. */
 final class WithoutZstdTest {
 
-    private static final String ARTIFACT = "com.github.luben:zstd-jni";
+    private static final String ZSTD_MAVEN_ARTIFACT = "com.github.luben:zstd-jni";
     private static final String BODY = "again and again ".repeat(100);
     private static final ClassLoader LOADER_WITHOUT_ZSTD = new WithoutZstd();
 
@@ -66,7 +66,7 @@ final class WithoutZstdTest {
                 send(client, Compression.NONE);
                 assertThatThrownBy(() -> send(client, Compression.ZSTD))
                         .isInstanceOf(ArgosyException.Refused.class)
-                        .hasMessageContaining(ARTIFACT);
+                        .hasMessageContaining(ZSTD_MAVEN_ARTIFACT);
                 send(client, Compression.LZ4);
             }
         }
@@ -88,7 +88,7 @@ final class WithoutZstdTest {
 
                 assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(50)))
                         .isInstanceOf(ArgosyException.Refused.class)
-                        .hasMessageContaining(ARTIFACT);
+                        .hasMessageContaining(ZSTD_MAVEN_ARTIFACT);
                 assertThat(consumer.position(queue)).isZero();
             }
         }

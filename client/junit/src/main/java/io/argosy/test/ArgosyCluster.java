@@ -40,7 +40,7 @@ public final class ArgosyCluster implements AutoCloseable {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path directory;
-    private final DevCluster servers;
+    private final DevCluster devCluster;
     private final Superuser user;
     /** Completes with the first fatal failure of a server. */
     private final CompletableFuture<Throwable> failure;
@@ -49,11 +49,11 @@ public final class ArgosyCluster implements AutoCloseable {
     private volatile boolean failureReported;
     private boolean stopped;
 
-    private ArgosyCluster(Path directory, DevCluster servers, CompletableFuture<Throwable> failure) {
+    private ArgosyCluster(Path directory, DevCluster devCluster, CompletableFuture<Throwable> failure) {
         this.directory = directory;
-        this.servers = servers;
+        this.devCluster = devCluster;
         this.failure = failure;
-        this.user = Superuser.create(USER, servers.awaitReady().replicas());
+        this.user = Superuser.create(USER, devCluster.awaitReady().replicas());
     }
 
     /**
@@ -66,7 +66,7 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /** Starts a cluster on the reserved ports, or on other free ports if any reserved port is in use. */
-    static ArgosyCluster startOn(PortBlockReservation reservation) {
+    static ArgosyCluster startOnReservedPorts(PortBlockReservation reservation) {
         return start(free -> reservation.ports().areFree() ? reservation.ports() : free);
     }
 
@@ -99,7 +99,7 @@ public final class ArgosyCluster implements AutoCloseable {
 
     /** Returns the name server's address, {@code 127.0.0.1:PORT}, for any kind of client. No credentials are needed. */
     public String endpoints() {
-        return servers.endpoints();
+        return devCluster.endpoints();
     }
 
     /** Returns a client builder with the cluster's endpoints and clock, and with the credentials of a superuser. */
@@ -109,7 +109,7 @@ public final class ArgosyCluster implements AutoCloseable {
 
     /** Returns the cluster's wall clock, which is the system time plus all time added with {@link #advanceTime}. */
     public InstantSource clock() {
-        return servers.replicas().clock();
+        return devCluster.replicas().clock();
     }
 
     /**
@@ -211,7 +211,7 @@ public final class ArgosyCluster implements AutoCloseable {
 
     EmbeddedBrokerGroup replicas() {
         requireNoFailure();
-        return servers.replicas();
+        return devCluster.replicas();
     }
 
     Path directory() {
@@ -219,8 +219,8 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /** Returns whether a failure, a clock change or a killed replica makes the cluster unfit for another test class. */
-    boolean isDirty() {
-        EmbeddedBrokerGroup replicas = servers.replicas();
+    boolean isUnfitForReuse() {
+        EmbeddedBrokerGroup replicas = devCluster.replicas();
         return failure.isDone()
                 || !replicas.timeAdvanced().isZero()
                 || !replicas.dead().isEmpty();
@@ -265,7 +265,7 @@ public final class ArgosyCluster implements AutoCloseable {
     private synchronized void shutDown() {
         if (!stopped) {
             stopped = true;
-            servers.close();
+            devCluster.close();
             delete(directory);
         }
     }

@@ -41,7 +41,7 @@ final class ArgosyExtension
      * that it can be closed with the test instance. By default, JUnit would tie it to the test class, so that all tests
      * would share one client and its consumers.
      */
-    private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTOR_CLIENT = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTOR_INJECTED_CLIENT = new ThreadLocal<>();
 
     private final Map<Object, ArgosyClient> clientsByTestInstance =
             Collections.synchronizedMap(new IdentityHashMap<>());
@@ -52,15 +52,15 @@ final class ArgosyExtension
      */
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
-        CONSTRUCTOR_CLIENT.remove(); // Clear a client that an earlier, failed constructor left behind.
+        CONSTRUCTOR_INJECTED_CLIENT.remove(); // Clear a client that an earlier, failed constructor left behind.
         cluster(context);
     }
 
     @Override
     public void postProcessTestInstance(Object instance, ExtensionContext context) {
-        ArgosyClient client = CONSTRUCTOR_CLIENT.get();
+        ArgosyClient client = CONSTRUCTOR_INJECTED_CLIENT.get();
         if (client != null) {
-            CONSTRUCTOR_CLIENT.remove();
+            CONSTRUCTOR_INJECTED_CLIENT.remove();
             clientsByTestInstance.put(instance, client);
         }
     }
@@ -98,18 +98,18 @@ final class ArgosyExtension
             return cluster;
         }
         return parameter.getDeclaringExecutable() instanceof Constructor
-                ? clientOfConstructor(cluster, context)
+                ? clientForTestConstructor(cluster, context)
                 : getOrCreate(
                         context, ArgosyClient.class, () -> cluster.client().build(), ArgosyClient::close);
     }
 
-    private static ArgosyClient clientOfConstructor(ArgosyCluster cluster, ExtensionContext context) {
-        ArgosyClient known = CONSTRUCTOR_CLIENT.get();
+    private static ArgosyClient clientForTestConstructor(ArgosyCluster cluster, ExtensionContext context) {
+        ArgosyClient known = CONSTRUCTOR_INJECTED_CLIENT.get();
         if (known != null) {
             return known;
         }
         ArgosyClient client = cluster.client().build();
-        CONSTRUCTOR_CLIENT.set(client);
+        CONSTRUCTOR_INJECTED_CLIENT.set(client);
         // Also close the client with the JUnit context, because a failed constructor leaves no test instance whose
         // cleanup would close it. Closing a client twice is harmless.
         context.getStore(NAMESPACE).put(client, new CloseableValue(client, client::close));
@@ -124,7 +124,8 @@ final class ArgosyExtension
     @Override
     public void afterAll(ExtensionContext context) {
         // Look the cluster up without creating it, because JUnit also calls this method if the cluster could not start.
-        find(clusterOwnerContext(context), ArgosyCluster.class).ifPresent(ArgosyCluster::reportFailureOnce);
+        findInContextStore(clusterOwnerContext(context), ArgosyCluster.class)
+                .ifPresent(ArgosyCluster::reportFailureOnce);
     }
 
     private static ArgosyCluster cluster(ExtensionContext context) {
@@ -172,7 +173,7 @@ final class ArgosyExtension
     private static <T> T getOrCreate(ExtensionContext context, Class<T> type, Supplier<T> make, Consumer<T> end) {
         // Lock instead of using the JUnit store's compute-if-absent method, which has different names in JUnit 5 and 6.
         synchronized (context) {
-            return find(context, type).orElseGet(() -> {
+            return findInContextStore(context, type).orElseGet(() -> {
                 T made = make.get();
                 context.getStore(NAMESPACE)
                         .put(storeKey(context, type), new CloseableValue(made, () -> end.accept(made)));
@@ -181,7 +182,7 @@ final class ArgosyExtension
         }
     }
 
-    private static <T> Optional<T> find(ExtensionContext context, Class<T> type) {
+    private static <T> Optional<T> findInContextStore(ExtensionContext context, Class<T> type) {
         return Optional.ofNullable(context.getStore(NAMESPACE).get(storeKey(context, type), CloseableValue.class))
                 .map(kept -> type.cast(kept.value));
     }

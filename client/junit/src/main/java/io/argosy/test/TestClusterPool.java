@@ -14,7 +14,8 @@ final class TestClusterPool {
      */
     static final String ENDPOINTS_PROPERTY = "argosy.endpoints";
 
-    private final Optional<String> originalEndpoints = Optional.ofNullable(System.getProperty(ENDPOINTS_PROPERTY));
+    private final Optional<String> originalEndpointsProperty =
+            Optional.ofNullable(System.getProperty(ENDPOINTS_PROPERTY));
 
     /** The clusters in use, with one entry per running class, newest last. */
     private final List<ArgosyCluster> activeClusters = new ArrayList<>();
@@ -37,9 +38,9 @@ final class TestClusterPool {
     }
 
     private ArgosyCluster getOrStartSharedCluster() {
-        sharedCluster.filter(ArgosyCluster::isDirty).ifPresent(this::retire);
+        sharedCluster.filter(ArgosyCluster::isUnfitForReuse).ifPresent(this::stopSharingAndCloseIfUnused);
         if (sharedCluster.isEmpty()) {
-            sharedCluster = Optional.of(ArgosyCluster.startOn(ports));
+            sharedCluster = Optional.of(ArgosyCluster.startOnReservedPorts(ports));
         }
         return sharedCluster.orElseThrow();
     }
@@ -48,13 +49,13 @@ final class TestClusterPool {
     synchronized void release(ArgosyCluster cluster) {
         activeClusters.remove(activeClusters.lastIndexOf(cluster));
         updateEndpointsProperty();
-        if (!isShared(cluster) || cluster.isDirty()) {
-            retire(cluster);
+        if (!isShared(cluster) || cluster.isUnfitForReuse()) {
+            stopSharingAndCloseIfUnused(cluster);
         }
     }
 
     /** Stops assigning the cluster to classes, and closes it unless a class still uses it. */
-    private void retire(ArgosyCluster cluster) {
+    private void stopSharingAndCloseIfUnused(ArgosyCluster cluster) {
         if (isShared(cluster)) {
             sharedCluster = Optional.empty();
         }
@@ -69,7 +70,7 @@ final class TestClusterPool {
 
     private void updateEndpointsProperty() {
         Optional<String> endpoints = activeClusters.isEmpty()
-                ? originalEndpoints
+                ? originalEndpointsProperty
                 : Optional.of(activeClusters.get(activeClusters.size() - 1).endpoints());
         endpoints.ifPresentOrElse(
                 value -> System.setProperty(ENDPOINTS_PROPERTY, value), () -> System.clearProperty(ENDPOINTS_PROPERTY));
@@ -78,7 +79,7 @@ final class TestClusterPool {
     /** Closes the shared cluster at the end of the test run. */
     synchronized void close() {
         try (ports) {
-            sharedCluster.ifPresent(this::retire);
+            sharedCluster.ifPresent(this::stopSharingAndCloseIfUnused);
         }
     }
 }

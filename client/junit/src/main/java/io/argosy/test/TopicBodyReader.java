@@ -44,7 +44,7 @@ final class TopicBodyReader {
                     consumer.assign(queue, beginning);
                 }
             }
-            return read(topic, consumer, ends);
+            return readUpToEndOffsets(topic, consumer, ends);
         } catch (ArgosyException.Refused e) {
             if (e.code() != TOPIC_NOT_FOUND) {
                 throw e;
@@ -54,14 +54,15 @@ final class TopicBodyReader {
         }
     }
 
-    private static List<String> read(String topic, PullConsumer consumer, Map<QueueRef, Long> ends) {
+    private static List<String> readUpToEndOffsets(String topic, PullConsumer consumer, Map<QueueRef, Long> ends) {
         List<Body> bodies = new ArrayList<>();
         int emptyPolls = 0;
         // Read until every queue reaches its end offset. After an empty poll, also check the queue's first offset,
         // because retention may have deleted the remaining messages.
         while (emptyPolls == 0
-                ? isBeforeEnd(ends, consumer::position)
-                : isBeforeEnd(ends, queue -> Math.max(consumer.position(queue), consumer.beginningOffset(queue)))) {
+                ? isAnyQueueBeforeEndOffset(ends, consumer::position)
+                : isAnyQueueBeforeEndOffset(
+                        ends, queue -> Math.max(consumer.position(queue), consumer.beginningOffset(queue)))) {
             List<ReceivedMessage> messages = consumer.poll(POLL_TIMEOUT);
             emptyPolls = messages.isEmpty() ? emptyPolls + 1 : 0;
             if (emptyPolls == EMPTY_POLLS_MAX) {
@@ -77,7 +78,7 @@ final class TopicBodyReader {
                 .toList();
     }
 
-    private static boolean isBeforeEnd(Map<QueueRef, Long> ends, ToLongFunction<QueueRef> reached) {
+    private static boolean isAnyQueueBeforeEndOffset(Map<QueueRef, Long> ends, ToLongFunction<QueueRef> reached) {
         return ends.entrySet().stream().anyMatch(end -> reached.applyAsLong(end.getKey()) < end.getValue());
     }
 }

@@ -171,7 +171,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void advancingTimeExpiresMessagesAndRetentionOfDelayedMessagesStartsAtDelivery() {
+    void advancingTimeExpiresMessagesWithRetentionCountedFromTheDeliveryTime() {
         client.admin().createTopic("brief", new TopicOptions().retention(HOUR));
         producer.send(message("brief", "brief"));
         producer.send(message("kept", "old"));
@@ -188,7 +188,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void bodiesAreReadOldestFirstWithoutCreatingAGroup() {
+    void messageBodiesAreListedOldestFirstWithoutCreatingAConsumerGroup() {
         List<String> sent = List.of("订单", "b", "c", "d", "e");
         for (String body : sent) {
             producer.send(Message.builder("spread", body.getBytes(UTF_8))
@@ -240,7 +240,7 @@ final class ArgosyClusterTest {
 
     /** A leader that did not know the group would give its queues to a second reader, too. */
     @Test
-    void subscribedPullGroupExistsBeforeItsFirstCommit() {
+    void subscribedPullConsumerCreatesItsGroupBeforeTheFirstCommit() {
         producer.send(message("shared", "one"));
         PullConsumer consumer = client.pullConsumer("sharing").build();
         consumer.subscribe("shared");
@@ -251,7 +251,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void majorityLossStopsTheClusterAndAdvancedTimeSurvivesRestart() {
+    void clockAdvanceSurvivesMajorityLossAndRestart() {
         producer.send(Message.builder("outage", "due".getBytes(UTF_8))
                 .deliverAfter(HOUR.multipliedBy(2))
                 .build());

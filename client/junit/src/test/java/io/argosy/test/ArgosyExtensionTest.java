@@ -86,7 +86,7 @@ final class ArgosyExtensionTest {
         }
 
         @RepeatedTest(2)
-        void findsEarlierProducersClosedAndLeavesOneOpen() {
+        void producersLeftOpenByEarlierTestsAreClosed() {
             assertThat(UNCLOSED_PRODUCERS)
                     .allSatisfy(earlier -> assertThatThrownBy(() -> earlier.send(Message.of("closed", new byte[1])))
                             .isInstanceOf(ArgosyException.Closed.class));
@@ -98,8 +98,8 @@ final class ArgosyExtensionTest {
         @Nested
         final class Inner {
             @RepeatedTest(2)
-            void enclosingInstanceAlsoFindsEarlierProducersClosed() {
-                findsEarlierProducersClosedAndLeavesOneOpen();
+            void producersLeftOpenByEarlierTestsAreClosedInNestedClasses() {
+                producersLeftOpenByEarlierTestsAreClosed();
             }
         }
     }
@@ -138,14 +138,14 @@ final class ArgosyExtensionTest {
     @Order(5)
     static final class MeetsABrokenServer {
         @Test
-        void ignoresTheServerFailure(ArgosyCluster cluster) {
+        void injectsAServerFailureWithoutCheckingIt(ArgosyCluster cluster) {
             CLUSTERS.put("broken", cluster);
             injectServerFailure(cluster);
         }
     }
 
     @Test
-    void classesShareAClusterUntilItIsDirtyAndServerFailuresFailTests() {
+    void testClassesShareAnUnmodifiedClusterAndFailOnAServerFailure() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY);
 
@@ -153,7 +153,8 @@ final class ArgosyExtensionTest {
                 LeavesItClean.class, GetsItsClientInTheConstructor.class, LetsTimePass.class, MeetsABrokenServer.class);
 
         assertThat(summary.getFailures()).singleElement().satisfies(failure -> {
-            assertThat(failure.getTestIdentifier().getDisplayName()).startsWith("ignoresTheServerFailure");
+            assertThat(failure.getTestIdentifier().getDisplayName())
+                    .startsWith("injectsAServerFailureWithoutCheckingIt");
             assertThat(failure.getException()).hasMessageStartingWith("a server of the cluster failed: ");
         });
         assertThat(summary.getTestsSucceededCount()).isEqualTo(7);
@@ -167,7 +168,7 @@ final class ArgosyExtensionTest {
 
     @Test
     @LongRun
-    void classCanUseADedicatedClusterAndAReplicaKillReplacesTheSharedCluster() {
+    void clusterIsNotSharedIfDedicatedOrAfterAReplicaKill() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
         runTestClasses(LeavesItClean.class, WantsItsOwn.class, KillsAReplica.class, MeetsABrokenServer.class);
@@ -208,7 +209,7 @@ final class ArgosyExtensionTest {
     @SuppressWarnings("try") // Both end earlier if all goes well.
     void clientsOfADirtyClusterReconnectToItsReplacement() throws InterruptedException {
         PortBlockReservation ports = PortBlockReservation.take(1);
-        ArgosyCluster used = ArgosyCluster.startOn(ports);
+        ArgosyCluster used = ArgosyCluster.startOnReservedPorts(ports);
         BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();
         try (ports;
                 used;
@@ -227,7 +228,7 @@ final class ArgosyExtensionTest {
             assertThat(sizes.poll(1, TimeUnit.MINUTES)).isEqualTo(1);
             used.close();
 
-            try (ArgosyCluster next = ArgosyCluster.startOn(ports)) {
+            try (ArgosyCluster next = ArgosyCluster.startOnReservedPorts(ports)) {
                 assertThat(next.endpoints()).isEqualTo(used.endpoints());
                 producer.send(Message.of("kept", new byte[2]));
 
@@ -246,7 +247,7 @@ final class ArgosyExtensionTest {
         EmbeddedBrokerGroup replicas = cluster.replicas();
         // A leader that is deposed drops it, and one that has broken is refused.
         await().ignoreException(IllegalStateException.class).until(() -> {
-            if (cluster.isDirty()) {
+            if (cluster.isUnfitForReuse()) {
                 return true;
             }
             replicas.broker(replicas.leader())

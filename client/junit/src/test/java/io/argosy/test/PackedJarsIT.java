@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ArgosyTest
 final class PackedJarsIT {
 
-    private static final String LICENCES = "META-INF/(LICENSE|NOTICE|THIRD-PARTY|license/).*";
+    private static final String LICENCE_FILE_REGEX = "META-INF/(LICENSE|NOTICE|THIRD-PARTY|license/).*";
 
     @ParameterizedTest
     @CsvSource({"io.argosy.client.ArgosyClient, client", "io.argosy.test.ArgosyCluster, test"})
@@ -37,7 +37,7 @@ final class PackedJarsIT {
                     .filteredOn(file -> !file.startsWith("io/argosy/" + name + "/"))
                     .filteredOn(file -> !file.startsWith("io/argosy/shaded/" + name + "/"))
                     .filteredOn(file -> !file.startsWith("META-INF/services/io.argosy.shaded." + name + "."))
-                    .filteredOn(file -> !file.matches(LICENCES))
+                    .filteredOn(file -> !file.matches(LICENCE_FILE_REGEX))
                     // Spring reads that of each jar.
                     .filteredOn(file -> !file.equals("META-INF/spring.factories"))
                     .containsExactly("META-INF/MANIFEST.MF");
@@ -97,12 +97,12 @@ final class PackedJarsIT {
     }
 
     @Test
-    void sampleProjectHasTheSameTests() throws IOException {
+    void sampleProjectHasAnIdenticalCopyOfOrdersTest() throws IOException {
         assertThat(Files.readString(Path.of("src/it/first/src/test/java/shop/OrdersTest.java")))
-                .endsWith(classSource(Path.of("src/test/java/io/argosy/test/OrdersTest.java")));
+                .endsWith(readTestClassSource(Path.of("src/test/java/io/argosy/test/OrdersTest.java")));
     }
 
-    private static String classSource(Path source) throws IOException {
+    private static String readTestClassSource(Path source) throws IOException {
         String text = Files.readString(source);
         return text.substring(text.indexOf("@ArgosyTest"));
     }

@@ -59,7 +59,7 @@ public final class ArgosyTemplate {
     }
 
     private @Nullable Object convertPayload(Object payload) {
-        MessageTypes.checkPayload(payload);
+        MessageTypes.rejectMessageAsPayload(payload);
         MessageConverter known = converter;
         if (known == null) {
             known = converters.forType(payload.getClass());

@@ -15,17 +15,17 @@ import org.springframework.boot.health.contributor.HealthIndicator;
  */
 final class ClusterHealthIndicator implements HealthIndicator {
 
-    private final Supplier<ClusterDescription> cluster;
+    private final Supplier<ClusterDescription> clusterDescriptionSupplier;
 
-    ClusterHealthIndicator(Supplier<ClusterDescription> cluster) {
-        this.cluster = cluster;
+    ClusterHealthIndicator(Supplier<ClusterDescription> clusterDescriptionSupplier) {
+        this.clusterDescriptionSupplier = clusterDescriptionSupplier;
     }
 
     @Override
     public Health health() {
         ClusterDescription now;
         try {
-            now = cluster.get();
+            now = clusterDescriptionSupplier.get();
         } catch (ArgosyException e) {
             return Health.down(e).build();
         }

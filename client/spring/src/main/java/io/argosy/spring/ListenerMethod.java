@@ -98,7 +98,7 @@ final class ListenerMethod implements MessageListener {
         if (type == String.class) {
             return message -> UTF_8.decode(message.decompressedBody()).toString();
         }
-        MessageTypes.checkParameter(ResolvableType.forMethodParameter(parameter));
+        MessageTypes.rejectMessageTypeAsPayloadParameter(ResolvableType.forMethodParameter(parameter));
         MessageConverter found = converter.get();
         boolean takesList = type.isArray() || Collection.class.isAssignableFrom(type);
         return message -> {

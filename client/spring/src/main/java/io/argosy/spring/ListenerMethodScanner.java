@@ -62,7 +62,7 @@ record ListenerMethodScanner(
                 Class<?> type = ClassUtils.getUserClass(target);
                 for (Method method : listenerMethods(type)) {
                     annotations(method)
-                            .forEach(listener -> consumers.add(validatedBuilder(name, type, method, listener)));
+                            .forEach(listener -> consumers.add(validatedConsumerBuilder(name, type, method, listener)));
                 }
             }
         }
@@ -96,7 +96,7 @@ record ListenerMethodScanner(
             return MethodIntrospector.selectMethods(
                     type, (MethodFilter) method -> !annotations(method).isEmpty());
         } catch (IllegalStateException | LinkageError e) {
-            if (hasListener(type)) {
+            if (declaresOrInheritsListener(type)) {
                 throw new BeanInitializationException(
                         "@ArgosyListener in " + type.getName() + " cannot be used: a method of that class names a class"
                                 + " that is missing ("
@@ -115,9 +115,9 @@ record ListenerMethodScanner(
      * Returns whether the type or a supertype declares a listener method. It reads the class files, because reflection
      * fails on a class that refers to missing classes.
      */
-    private static boolean hasListener(Class<?> type) {
+    private static boolean declaresOrInheritsListener(Class<?> type) {
         return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                        .anyMatch(ListenerMethodScanner::hasListener)
+                        .anyMatch(ListenerMethodScanner::declaresOrInheritsListener)
                 || (AnnotationUtils.isCandidateClass(type, ArgosyListener.class) && declaresListener(type));
     }
 
@@ -133,13 +133,13 @@ record ListenerMethodScanner(
         }
     }
 
-    private PushConsumer.Builder validatedBuilder(
+    private PushConsumer.Builder validatedConsumerBuilder(
             String beanName, Class<?> type, Method method, ArgosyListener listener) {
         Object bean = beans.getBean(beanName);
         try {
             String concurrency = resolveExpression(listener.concurrency());
             PushConsumer.Builder consumer = client.pushConsumer(resolveExpression(listener.group()))
-                    .subscribe(resolveExpression(listener.topic()), filter(listener))
+                    .subscribe(resolveExpression(listener.topic()), subscriptionFilterOf(listener))
                     .concurrency(concurrency.isEmpty() ? defaults.concurrency() : parseConcurrency(concurrency))
                     .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
                     .reportFailures(defaults.reportFailures())
@@ -178,7 +178,7 @@ record ListenerMethodScanner(
         return Integer.parseInt(concurrency);
     }
 
-    private Filter filter(ArgosyListener listener) {
+    private Filter subscriptionFilterOf(ArgosyListener listener) {
         String tags = resolveExpression(listener.tags());
         String sql = resolveExpression(listener.sql());
         if (!tags.isEmpty() && !sql.isEmpty()) {

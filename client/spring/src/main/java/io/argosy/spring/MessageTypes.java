@@ -49,36 +49,36 @@ final class MessageTypes {
     private MessageTypes() {}
 
     /** Throws if the value is a message, or a collection, map, array or optional that contains a message. */
-    static void checkPayload(@Nullable Object value) {
+    static void rejectMessageAsPayload(@Nullable Object value) {
         if (value != null && IS_MESSAGE.get(value.getClass())) {
             throw new IllegalArgumentException(value.getClass().getName() + " is a message type, not a payload:"
                     + " pass its payload or body to the template, or send an Argosy Message with Producer.send");
         }
         if (value instanceof Collection<?> elements) {
-            elements.forEach(MessageTypes::checkPayload);
+            elements.forEach(MessageTypes::rejectMessageAsPayload);
         } else if (value instanceof Map<?, ?> map) {
-            checkPayload(map.values());
+            rejectMessageAsPayload(map.values());
         } else if (value instanceof Object[] array) {
-            checkPayload(Arrays.asList(array));
+            rejectMessageAsPayload(Arrays.asList(array));
         } else if (value instanceof Optional<?> optional) {
-            optional.ifPresent(MessageTypes::checkPayload);
+            optional.ifPresent(MessageTypes::rejectMessageAsPayload);
         }
     }
 
     /** Throws if a listener's parameter type, its element type or one of its type arguments is a message type. */
-    static void checkParameter(ResolvableType type) {
-        checkParameter(type, new HashSet<>());
+    static void rejectMessageTypeAsPayloadParameter(ResolvableType type) {
+        rejectMessageTypeAsPayloadParameter(type, new HashSet<>());
     }
 
-    private static void checkParameter(ResolvableType type, Set<Type> visited) {
+    private static void rejectMessageTypeAsPayloadParameter(ResolvableType type, Set<Type> visited) {
         if (IS_MESSAGE.get(type.toClass())) {
             throw new IllegalArgumentException(type.toClass().getName() + " is a message type, not a payload:"
                     + " take the payload, one ReceivedMessage, or both in that order");
         }
         if (visited.add(type.getType())) {
-            checkParameter(type.getComponentType(), visited);
+            rejectMessageTypeAsPayloadParameter(type.getComponentType(), visited);
             for (ResolvableType argument : type.getGenerics()) {
-                checkParameter(argument, visited);
+                rejectMessageTypeAsPayloadParameter(argument, visited);
             }
         }
     }

@@ -28,11 +28,11 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
     private static final String BEAN_NAME = "argosyMessageConverter";
 
     /** The bean names under which Spring Integration and Spring's STOMP support look up their converters. */
-    private static final Set<String> LIBRARY_BEANS = Set.of(
+    private static final Set<String> FRAMEWORK_CONVERTER_BEAN_NAMES = Set.of(
             "datatypeChannelMessageConverter", "integrationArgumentResolverMessageConverter", "brokerMessageConverter");
 
     /** The packages of messaging libraries whose configuration classes declare beans for their own use. */
-    private static final List<String> LIBRARY_PACKAGES = List.of(
+    private static final List<String> FRAMEWORK_PACKAGES = List.of(
             "org.springframework.",
             "org.apache.rocketmq.",
             "com.alibaba.cloud.",
@@ -81,13 +81,12 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
                 beans.getBeanProvider(MessageConverter.class).getIfUnique();
         if (preferred != null
                 && names.stream()
-                        .filter(this::belongsToLibrary)
+                        .filter(this::isFrameworkBean)
                         .map(beans::getBean)
                         .noneMatch(preferred::equals)) {
             return Optional.of(preferred);
         }
-        List<String> own =
-                names.stream().filter(name -> !belongsToLibrary(name)).toList();
+        List<String> own = names.stream().filter(name -> !isFrameworkBean(name)).toList();
         if (own.size() > 1) {
             throw new IllegalArgumentException(needs + ", and there are " + String.join(", ", own)
                     + ": make one of them @Primary, or name it " + BEAN_NAME);
@@ -95,20 +94,20 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
         return own.stream().findFirst().map(name -> beans.getBean(name, MessageConverter.class));
     }
 
-    private boolean belongsToLibrary(String name) {
-        if (LIBRARY_BEANS.contains(name)) {
+    private boolean isFrameworkBean(String name) {
+        if (FRAMEWORK_CONVERTER_BEAN_NAMES.contains(name)) {
             return true;
         }
         if (!beans.containsBeanDefinition(name)) {
             return beans.getParentBeanFactory() instanceof ConfigurableListableBeanFactory parent
-                    && new PayloadConverters(parent).belongsToLibrary(name);
+                    && new PayloadConverters(parent).isFrameworkBean(name);
         }
         BeanDefinition definition = beans.getBeanDefinition(name);
         MethodMetadata beanMethod =
                 definition instanceof AnnotatedBeanDefinition annotated ? annotated.getFactoryMethodMetadata() : null;
         return beanMethod == null
                 ? definition.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
-                : LIBRARY_PACKAGES.stream().anyMatch(beanMethod.getDeclaringClassName()::startsWith);
+                : FRAMEWORK_PACKAGES.stream().anyMatch(beanMethod.getDeclaringClassName()::startsWith);
     }
 
     private List<String> beanNamesOf(Class<?> type) {

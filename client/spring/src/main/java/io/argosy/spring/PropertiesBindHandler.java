@@ -23,8 +23,8 @@ import org.springframework.core.convert.ConverterNotFoundException;
  */
 final class PropertiesBindHandler extends AbstractBindHandler {
 
-    private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("argosy");
-    private static final ConfigurationPropertyName TLS = ROOT.append("tls");
+    private static final ConfigurationPropertyName ROOT_PROPERTY = ConfigurationPropertyName.of("argosy");
+    private static final ConfigurationPropertyName TLS_PROPERTY = ROOT_PROPERTY.append("tls");
 
     PropertiesBindHandler(BindHandler parent) {
         super(parent);
@@ -50,7 +50,7 @@ final class PropertiesBindHandler extends AbstractBindHandler {
             if (isBlank(name, context)) {
                 return new Binder(List.of()).bindOrCreate(name.toString(), target);
             }
-            if (name.equals(TLS)) {
+            if (name.equals(TLS_PROPERTY)) {
                 return applyTlsFlag(new Tls(false, null, false, null, null), context);
             }
         }
@@ -58,7 +58,7 @@ final class PropertiesBindHandler extends AbstractBindHandler {
     }
 
     private static boolean isBlank(ConfigurationPropertyName name, BindContext context) {
-        return (ROOT.equals(name) || ROOT.isAncestorOf(name))
+        return (ROOT_PROPERTY.equals(name) || ROOT_PROPERTY.isAncestorOf(name))
                 && context.getBinder().bind(name, Bindable.of(Object.class)).orElse(null) instanceof String text
                 && text.isBlank();
     }
@@ -71,7 +71,7 @@ final class PropertiesBindHandler extends AbstractBindHandler {
                 || binder.bind("argosy.tls.enabled", Boolean.class).isBound()) {
             return tls;
         }
-        BindResult<Boolean> on = binder.bind(TLS, Bindable.of(Boolean.class));
+        BindResult<Boolean> on = binder.bind(TLS_PROPERTY, Bindable.of(Boolean.class));
         return on.isBound() ? new Tls(on.get(), null, false, null, null) : tls;
     }
 }

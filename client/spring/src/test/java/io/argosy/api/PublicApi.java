@@ -26,7 +26,7 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 final class PublicApi {
 
     /** Replaces the name of a type that is not public API, and may therefore be renamed. */
-    static final String INTERNAL_PLACEHOLDER = "internal";
+    static final String INTERNAL_TYPE_PLACEHOLDER = "internal";
 
     /** The prefix of the packages that {@code argosy-test} bundles, including the embedded cluster. */
     private static final String RELOCATED_PREFIX = "io.argosy.shaded.test.";
@@ -39,26 +39,27 @@ final class PublicApi {
     static Set<String> signatureLines(Set<String> packages) throws IOException {
         Set<String> lines = new TreeSet<>();
         for (String name : packages) {
-            for (String line : describe(types(name))) {
+            for (String line : signatureLinesOf(publicTypesIn(name))) {
                 lines.add(ARGOSY_TYPE
                         .matcher(line)
-                        .replaceAll(type -> Matcher.quoteReplacement(stableName(type.group(), packages))));
+                        .replaceAll(
+                                type -> Matcher.quoteReplacement(publicTypeNameOrPlaceholder(type.group(), packages))));
             }
         }
         return lines;
     }
 
-    private static String stableName(String type, Set<String> packages) {
+    private static String publicTypeNameOrPlaceholder(String type, Set<String> packages) {
         String original =
                 type.replace('/', '.').startsWith(RELOCATED_PREFIX) ? type.substring(RELOCATED_PREFIX.length()) : type;
-        return packages.contains(packageOf(original.replace('/', '.'))) ? original : INTERNAL_PLACEHOLDER;
+        return packages.contains(packageOf(original.replace('/', '.'))) ? original : INTERNAL_TYPE_PLACEHOLDER;
     }
 
     static String packageOf(String type) {
         return type.substring(0, type.lastIndexOf('.'));
     }
 
-    private static Set<String> describe(List<Class<?>> types) {
+    private static Set<String> signatureLinesOf(List<Class<?>> types) {
         Set<String> lines = new TreeSet<>();
         for (Class<?> type : types) {
             lines.add(type.getName() + (type.isInterface() ? " is an interface" : " is a class"));
@@ -73,7 +74,7 @@ final class PublicApi {
                         lines,
                         type,
                         constructor,
-                        "<init>" + descriptor(void.class, constructor) + throwsClause(constructor));
+                        "<init>" + methodDescriptorOf(void.class, constructor) + throwsClause(constructor));
             }
             for (Class<?> from = type;
                     from != null && from.getName().startsWith(type.getPackageName());
@@ -83,7 +84,9 @@ final class PublicApi {
                             lines,
                             type,
                             method,
-                            method.getName() + descriptor(method.getReturnType(), method) + throwsClause(method));
+                            method.getName()
+                                    + methodDescriptorOf(method.getReturnType(), method)
+                                    + throwsClause(method));
                 }
                 for (Field field : from.getDeclaredFields()) {
                     addMemberSignature(
@@ -132,7 +135,7 @@ final class PublicApi {
                                         (constructor.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0));
     }
 
-    private static String descriptor(Class<?> result, Executable of) {
+    private static String methodDescriptorOf(Class<?> result, Executable of) {
         return MethodType.methodType(result, of.getParameterTypes()).toMethodDescriptorString();
     }
 
@@ -158,7 +161,7 @@ final class PublicApi {
     }
 
     /** Returns the public types of a package, without its subpackages. */
-    private static List<Class<?>> types(String packageName) throws IOException {
+    private static List<Class<?>> publicTypesIn(String packageName) throws IOException {
         List<Class<?>> types = new ArrayList<>();
         for (String name : List.of(packageName, RELOCATED_PREFIX + packageName)) {
             String pattern = "classpath*:" + name.replace('.', '/') + "/*.class";

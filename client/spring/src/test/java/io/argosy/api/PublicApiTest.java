@@ -45,20 +45,20 @@ final class PublicApiTest {
 
     @Test
     void interfacesThatApplicationsImplementRequireNoNewMethod() {
-        assertThat(newRequiredMethods()).isEmpty();
+        assertThat(abstractMethodsAddedSinceBaseline()).isEmpty();
     }
 
     @Test
     void onlyTheEmbeddedClusterExposesInternalTypes() {
         assertThat(currentSignatures)
                 .filteredOn(line -> !line.startsWith("io.argosy.embedded."))
-                .noneMatch(line -> line.contains(PublicApi.INTERNAL_PLACEHOLDER));
+                .noneMatch(line -> line.contains(PublicApi.INTERNAL_TYPE_PLACEHOLDER));
     }
 
     @Test
     void documentationListsExactlyThePublicApiPackages() throws IOException {
         if ("write".equals(System.getProperty("argosy.golden"))
-                && newRequiredMethods().isEmpty()) {
+                && abstractMethodsAddedSinceBaseline().isEmpty()) {
             baselineLines.addAll(currentSignatures);
             Files.write(BASELINE_FILE, baselineLines);
         }
@@ -69,7 +69,7 @@ final class PublicApiTest {
                 .containsExactlyInAnyOrderElementsOf(packages);
     }
 
-    private Set<String> newRequiredMethods() {
+    private Set<String> abstractMethodsAddedSinceBaseline() {
         return currentSignatures.stream()
                 .filter(line -> PublicApi.isAbstractMethod(line) && !baselineLines.contains(line))
                 .filter(line -> baselineLines.contains(typeOf(line) + " can be extended"))

@@ -16,8 +16,8 @@ import org.springframework.boot.health.contributor.Status;
 
 final class ClusterHealthIndicatorTest {
 
-    private static final Group WITH_LEADER = group("g1", Optional.of(1), true);
-    private static final Group ELECTING = group("g2", Optional.empty(), true);
+    private static final Group GROUP_WITH_LEADER = group("g1", Optional.of(1), true);
+    private static final Group ELECTING_GROUP = group("g2", Optional.empty(), true);
     private static final Group DISCONNECTED_GROUP = group("g3", Optional.of(1), false);
 
     private static Group group(String name, Optional<Integer> leader, boolean connected) {
@@ -29,8 +29,8 @@ final class ClusterHealthIndicatorTest {
     }
 
     @Test
-    void healthIsUpWithOneLeaderAndDetailsListTheOtherGroups() {
-        assertThat(healthOf(WITH_LEADER, ELECTING, DISCONNECTED_GROUP))
+    void healthIsUpIfAnyBrokerGroupHasALeaderAndListsAllGroups() {
+        assertThat(healthOf(GROUP_WITH_LEADER, ELECTING_GROUP, DISCONNECTED_GROUP))
                 .isEqualTo(Health.up()
                         .withDetail("leaders", Map.of("g1", "g1:10911", "g2", "none", "g3", "none"))
                         .build());
@@ -38,7 +38,7 @@ final class ClusterHealthIndicatorTest {
 
     @Test
     void healthIsDownWithoutALeader() {
-        assertThat(healthOf(ELECTING, DISCONNECTED_GROUP).getStatus()).isEqualTo(Status.DOWN);
+        assertThat(healthOf(ELECTING_GROUP, DISCONNECTED_GROUP).getStatus()).isEqualTo(Status.DOWN);
         assertThat(healthOf().getStatus()).isEqualTo(Status.DOWN);
     }
 

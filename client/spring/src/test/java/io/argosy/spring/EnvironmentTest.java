@@ -152,7 +152,7 @@ final class EnvironmentTest {
     @ParameterizedTest
     @ValueSource(strings = {"ARGOSY_LISTENER_REPORT_FAILURES", "ARGOSY_LISTENER_TELL_FAILURES"})
     @SuppressWarnings("deprecation")
-    void failureReportsAreDisabledByTheCurrentOrTheFormerProperty(String variable) {
+    void listenerFailureReportingIsDisabledByTheCurrentOrDeprecatedProperty(String variable) {
         withEnvironment(Map.of(variable, "false"))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).listener())

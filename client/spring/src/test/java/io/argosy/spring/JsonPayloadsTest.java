@@ -87,7 +87,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void messageIsRejectedAsAPayloadAlsoInsideAContainer() {
+    void messageObjectIsRejectedAsAPayloadEvenInsideACollection() {
         addMapper();
         Message.Builder builder = Message.builder("orders", new byte[1]);
         Message message = builder.build();
@@ -139,7 +139,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void applicationsConverterIsFoundAmongThoseOfLibraries() {
+    void applicationConverterIsPreferredOverLibraryConverters() {
         addMapper();
         beans.registerBeanDefinition("configuration", new RootBeanDefinition(OwnConverter.class));
         new ConfigurationClassPostProcessor().processConfigBeanDefinitions(beans);
@@ -149,7 +149,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void beanNameTakesPrecedenceOverThePrimaryConverter() {
+    void beanNamedArgosyMessageConverterOverridesThePrimaryConverter() {
         var primary = new RootBeanDefinition(StringMessageConverter.class);
         primary.setPrimary(true);
         beans.registerBeanDefinition("primary", primary);

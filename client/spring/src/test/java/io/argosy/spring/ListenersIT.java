@@ -66,7 +66,7 @@ final class ListenersIT {
     }
 
     @Test
-    void genericBaseClassReceivesTheTypeOfItsSubclass() {
+    void inheritedGenericListenerGetsThePayloadTypeDeclaredByTheSubclass() {
         application
                 .withBean(Handler.class, () -> new Handler<List<Shop.Item>>(notes) {})
                 .run(context -> {
@@ -119,7 +119,7 @@ final class ListenersIT {
     }
 
     @Test
-    void everyComposedAnnotationOfAMethodSubscribes() {
+    void methodWithSeveralComposedListenerAnnotationsSubscribesToAllTheirTopics() {
         application.withBean(Regions.class).run(context -> {
             send(context, "north", "lamp");
             send(context, "south", "lamp");
@@ -179,7 +179,7 @@ final class ListenersIT {
 
     @ParameterizedTest
     @CsvSource({"NORMAL, false", "FIFO, false", "NORMAL, true"})
-    void shutdownInterruptsAListenerBeforeBeansCloseAndCostsNoDeliveryAttempt(
+    void shutdownInterruptsListenersBeforeBeansCloseWithoutCountingADeliveryFailure(
             TopicOptions.Type type, boolean alreadyStopping, ArgosyClient client) {
         String name = "endless-" + type + "-" + alreadyStopping;
         client.admin().createTopic(name, new TopicOptions().type(type));
@@ -207,7 +207,8 @@ final class ListenersIT {
                     .get(0);
 
             assertThat(client.admin().deadLetters(name, 1)).isEmpty();
-            assertThatThrownBy(() -> MessageTypes.checkPayload(again)).hasMessageContaining("is a message type");
+            assertThatThrownBy(() -> MessageTypes.rejectMessageAsPayload(again))
+                    .hasMessageContaining("is a message type");
         }
     }
 }

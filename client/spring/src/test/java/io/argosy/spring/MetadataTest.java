@@ -16,7 +16,8 @@ import tools.jackson.databind.json.JsonMapper;
 /** The hints for editors, which the build makes, and the manual have the same keys and defaults. */
 final class MetadataTest {
 
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `([a-z]+\\.[a-z.-]+)` \\| (?:`([^`]+)` )?\\|");
+    private static final Pattern PROPERTY_TABLE_ROW =
+            Pattern.compile("(?m)^\\| `([a-z]+\\.[a-z.-]+)` \\| (?:`([^`]+)` )?\\|");
 
     @ParameterizedTest
     @ValueSource(strings = {"../../docs/guides/spring-boot.md", "../../docs/zh/guides/spring-boot.md"})
@@ -32,7 +33,8 @@ final class MetadataTest {
             hinted.put(key.get("name").asString(), key.path("defaultValue").asString(""));
         }
         Map<String, String> told = new TreeMap<>();
-        ROW.matcher(Files.readString(page))
+        PROPERTY_TABLE_ROW
+                .matcher(Files.readString(page))
                 .results()
                 .forEach(row -> told.put(row.group(1), row.group(2) == null ? "" : row.group(2)));
 

@@ -90,17 +90,17 @@ final class StarterIT {
     /** The context of a class without a cluster has the application's own endpoints. */
     @Test
     void springContextIsSharedOnlyByClassesWithTheSameCluster() {
-        assertThat(keyOfContext(WithACluster.class))
-                .isEqualTo(keyOfContext(WithTheSameCluster.class))
-                .isNotEqualTo(keyOfContext(WithoutACluster.class));
+        assertThat(springContextCacheKey(WithACluster.class))
+                .isEqualTo(springContextCacheKey(WithTheSameCluster.class))
+                .isNotEqualTo(springContextCacheKey(WithoutACluster.class));
     }
 
-    private static MergedContextConfiguration keyOfContext(Class<?> testClass) {
+    private static MergedContextConfiguration springContextCacheKey(Class<?> testClass) {
         return BootstrapUtils.resolveTestContextBootstrapper(testClass).buildMergedContextConfiguration();
     }
 
     @Test
-    void listenerReceivesItsTagsAndSendAndConsumeAreMetered() {
+    void listenerReceivesOnlySubscribedTagsAndMetricsAreRecorded() {
         producer.send(textMessage("orders", "unwanted").tag("seen").build());
         producer.send(textMessage("orders", "订单").tag("paid").build());
 
@@ -139,7 +139,7 @@ final class StarterIT {
     }
 
     @Test
-    void templateSendsObjectsAndAListListenerReportsANonListPayload(ArgosyClient client) {
+    void templateSendsObjectsAndNonListPayloadFailsAListenerExpectingAList(ArgosyClient client) {
         ArgosyTemplate template = shopContext.getBean(ArgosyTemplate.class);
         client.admin().createGroup("wrapping", new GroupOptions());
         client.admin().alterGroup("wrapping", new GroupOptions().attempts(1));
@@ -201,7 +201,7 @@ final class StarterIT {
     }
 
     @Test
-    void healthAndTheAdminClientFindTheNextLeader(ArgosyCluster cluster, ArgosyClient client) {
+    void healthIndicatorAndAdminClientFindTheNewLeaderAfterFailover(ArgosyCluster cluster, ArgosyClient client) {
         HealthIndicator health = shopContext.getBean("argosyHealthIndicator", HealthIndicator.class);
         ArgosyAdmin admin = client.admin().withTimeout(Duration.ofSeconds(90));
         admin.createTopic("before");
@@ -261,7 +261,7 @@ final class StarterIT {
     }
 
     @Test
-    void connectionDetailsReplaceThePropertiesAndHealthAndMetricsAreOptional(ArgosyCluster cluster) {
+    void contextStartsFromAConnectionDetailsBeanWithoutHealthOrMetricsLibraries(ArgosyCluster cluster) {
         MINIMAL_RUNNER
                 .withPropertyValues("argosy.endpoints=")
                 .withBean(ArgosyConnectionDetails.class, () -> cluster::endpoints)

@@ -176,7 +176,7 @@ public final class Archive {
         }
         Catalog catalog = new Catalog(
                 new Catalog.Origin(owner, nowMillis, Optional.empty()),
-                new Catalog.Retained(start, 0, List.of(), 1),
+                new Catalog.RetainedLog(start, 0, List.of(), 1),
                 List.of(),
                 List.of(),
                 Optional.empty(),
@@ -217,7 +217,7 @@ public final class Archive {
         Optional<Catalog.UserTable> users = copyUserTable(parent, id, forkIndex);
         Catalog catalog = new Catalog(
                 new Catalog.Origin(owner, nowMillis, Optional.of(new ForkPoint(parentId, forkIndex))),
-                new Catalog.Retained(
+                new Catalog.RetainedLog(
                         head.start(), head.catalog().retained().cumulativeChunkBytesAtStart(), ancestors, 1),
                 head.gaps().stream()
                         .filter(gap -> gap.resumeAfter().index() <= forkIndex)
@@ -256,7 +256,7 @@ public final class Archive {
      * @return the final state of the timeline
      */
     public JournalHead seal(UUID id, Seal seal) throws IOException {
-        return append(id, writer -> writer.commitSeal(seal));
+        return appendJournalRecord(id, writer -> writer.commitSeal(seal));
     }
 
     /**
@@ -266,7 +266,7 @@ public final class Archive {
      * @return the newest state of the timeline, in which the caller must check the mark and the seal
      */
     public JournalHead sealIfHandOverActive(HandOverMark mark, Seal seal) throws IOException {
-        return append(
+        return appendJournalRecord(
                 mark.timeline(),
                 writer -> mark.isActiveIn(writer.head()) ? writer.commitSeal(seal) : CommitResult.REJECTED);
     }
@@ -278,7 +278,7 @@ public final class Archive {
      * @return the newest state of the timeline; if it is sealed, the withdrawal has failed
      */
     public JournalHead withdrawHandOverMark(UUID id, long nowMillis) throws IOException {
-        return append(id, writer -> writer.commitHandOverCancellation(nowMillis));
+        return appendJournalRecord(id, writer -> writer.commitHandOverCancellation(nowMillis));
     }
 
     private interface Commit {
@@ -286,11 +286,11 @@ public final class Archive {
     }
 
     /** Appends a record in competition with the timeline's current writer. */
-    private JournalHead append(UUID id, Commit commit) throws IOException {
+    private JournalHead appendJournalRecord(UUID id, Commit commit) throws IOException {
         JournalWriter writer = new JournalWriter(requireTimeline(id));
         // First check that the store refuses to overwrite objects. Otherwise the timeline's current writer could
         // replace the new record.
-        requireOverwriteRejected(journal(id).tryCreateRecord(writer.head().record()));
+        requireStoreRejectedOverwrite(journal(id).tryCreateRecord(writer.head().record()));
         for (int attempt = 0; attempt < APPEND_ATTEMPTS_MAX; attempt++) {
             if (commit.run(writer) != CommitResult.CONFLICT) {
                 journal(id).moveHeadMarkerTo(writer.head().recordNumber());
@@ -362,8 +362,8 @@ public final class Archive {
      * @throws ArchiveException if the store allows an existing object to be overwritten
      */
     public void writeProbeObject(UUID id) throws IOException {
-        store.create(probeKey(id), ByteBuffer.allocate(0));
-        requireOverwriteRejected(store.create(probeKey(id), ByteBuffer.allocate(0)));
+        store.create(storeProbeObjectKey(id), ByteBuffer.allocate(0));
+        requireStoreRejectedOverwrite(store.create(storeProbeObjectKey(id), ByteBuffer.allocate(0)));
     }
 
     /**
@@ -372,11 +372,11 @@ public final class Archive {
      * @throws MissingKeyException if that object was written with an encryption key that is not configured here
      */
     public boolean hasProbeObject(UUID id) throws IOException {
-        return store.find(probeKey(id)).isPresent();
+        return store.find(storeProbeObjectKey(id)).isPresent();
     }
 
     public void deleteProbeObject(UUID id) throws IOException {
-        store.delete(probeKey(id));
+        store.delete(storeProbeObjectKey(id));
     }
 
     private JournalWriter createTimeline(UUID id, TimelineOwner owner, JournalRecord first) throws IOException {
@@ -386,13 +386,13 @@ public final class Archive {
         // Another writer may have created the first journal record before this one, so read back what is stored.
         JournalWriter writer = resumeWriter(id, owner)
                 .orElseThrow(() -> new IOException("the store does not return the new backup timeline " + id));
-        requireOverwriteRejected(journal.tryCreateRecord(writer.head().record()));
+        requireStoreRejectedOverwrite(journal.tryCreateRecord(writer.head().record()));
         journal.moveHeadMarkerTo(writer.head().recordNumber());
         return writer;
     }
 
     /** Throws if the object store accepted a second write to an existing key, which it must reject. */
-    private static void requireOverwriteRejected(boolean created) throws ArchiveException {
+    private static void requireStoreRejectedOverwrite(boolean created) throws ArchiveException {
         if (created) {
             throw new ArchiveException("The backup store overwrote an existing object instead of rejecting the write,"
                     + " so two writers could corrupt the backup. Set backup.s3.createOnlyHeader to the header that"
@@ -421,7 +421,7 @@ public final class Archive {
         return new Journal(store, new TimelineLayout(directory, id), sealListener);
     }
 
-    private String probeKey(UUID id) {
+    private String storeProbeObjectKey(UUID id) {
         return directory + "probe/" + id;
     }
 

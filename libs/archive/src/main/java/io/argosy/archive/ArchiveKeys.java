@@ -150,7 +150,7 @@ public final class ArchiveKeys {
             this.id = id;
         }
 
-        boolean encrypts() {
+        boolean isEncryptionEnabled() {
             return id != 0;
         }
 

@@ -24,7 +24,7 @@ public final class ArchiveScrubber {
     private static final int REPAIR_ATTEMPTS = 3;
 
     /** The writer's own copy of the backed-up data. */
-    public interface Originals {
+    public interface RepairSource {
 
         /** Returns the entries of the chunk; empty if the writer no longer has all of them. */
         Optional<ChunkBuilder> entries(ChunkRef chunk);
@@ -38,22 +38,24 @@ public final class ArchiveScrubber {
      * @param bytes the approximate number of transferred bytes
      * @param repaired whether the damaged object is intact again
      */
-    public record Step(long bytes, Optional<DamagedObjectException> damage, boolean repaired) {}
+    public record ScrubStepResult(long bytes, Optional<DamagedObjectException> corruption, boolean repaired) {}
 
     /** An object to check, the test whether it has not expired, and the source of its content. */
-    private record Target(
-            ObjectRef object, Predicate<JournalHead> isLive, Supplier<Optional<List<ByteBuffer>>> originalContent) {}
+    private record ScrubTarget(
+            ObjectRef object,
+            Predicate<JournalHead> isStillReferenced,
+            Supplier<Optional<List<ByteBuffer>>> originalContent) {}
 
     private final Timeline timeline;
     private final Journal journal;
-    private final Originals originals;
+    private final RepairSource originals;
     private ScrubPosition position;
 
     /** The objects of the current record; empty until that record has been read. */
-    private Optional<List<Target>> targets = Optional.empty();
+    private Optional<List<ScrubTarget>> objectsToScrub = Optional.empty();
 
     /** Continues at the position that this or an earlier writer has saved. Reads from the store. */
-    public ArchiveScrubber(JournalWriter writer, Originals originals) throws IOException {
+    public ArchiveScrubber(JournalWriter writer, RepairSource originals) throws IOException {
         this.timeline = writer.timeline();
         this.journal = timeline.journal();
         this.originals = originals;
@@ -71,13 +73,13 @@ public final class ArchiveScrubber {
     }
 
     /** Checks the next object. If no pass is running, begins one with the user table. */
-    public Step scrubNext(long nowMillis) throws IOException {
+    public ScrubStepResult scrubNext(long nowMillis) throws IOException {
         JournalHead head = timeline.head();
-        Step step = new Step(0, Optional.empty(), false);
+        ScrubStepResult step = new ScrubStepResult(0, Optional.empty(), false);
         if (position.recordNumber() == 0) {
             Optional<Catalog.UserTable> users = head.catalog().users();
             if (users.isPresent()) {
-                step = verifyObject(new Target(
+                step = verifyObject(new ScrubTarget(
                         users.get().object(),
                         now -> now.catalog().users().equals(users),
                         () -> originals.userTable().map(List::of)));
@@ -86,21 +88,23 @@ public final class ArchiveScrubber {
             return step;
         }
         Optional<JournalSection> section = currentSection(head);
-        if (targets.isEmpty()) {
+        if (objectsToScrub.isEmpty()) {
             try {
-                targets = Optional.of(section.isEmpty() ? List.of() : targetsOf(head, section.get()));
+                objectsToScrub =
+                        Optional.of(section.isEmpty() ? List.of() : objectsToScrubInCurrentRecord(head, section.get()));
             } catch (DamagedObjectException e) {
                 requireJournalInStore();
-                step = new Step(0, currentSection(storedJournalHead()).map(live -> e), false);
-                targets = Optional.of(List.of());
+                step = new ScrubStepResult(
+                        0, currentSection(storedJournalHead()).map(live -> e), false);
+                objectsToScrub = Optional.of(List.of());
             }
         } else {
-            step = verifyObject(targets.get().get(position.checkedObjects()));
+            step = verifyObject(objectsToScrub.get().get(position.checkedObjects()));
             position = position.nextObject();
         }
-        if (position.checkedObjects() >= targets.orElseThrow().size()) {
-            targets = Optional.empty();
-            position = section.map(current -> precedingRecord(head, current))
+        if (position.checkedObjects() >= objectsToScrub.orElseThrow().size()) {
+            objectsToScrub = Optional.empty();
+            position = section.map(current -> positionOfPreviousJournalRecord(head, current))
                     .orElse(position.withRecord(head.timeline(), 0));
         }
         return step;
@@ -114,7 +118,7 @@ public final class ArchiveScrubber {
                 .findFirst();
     }
 
-    private ScrubPosition precedingRecord(JournalHead head, JournalSection section) {
+    private ScrubPosition positionOfPreviousJournalRecord(JournalHead head, JournalSection section) {
         if (position.recordNumber() > section.firstRecordNumber()) {
             return position.withRecord(section.timeline(), position.recordNumber() - 1);
         }
@@ -127,12 +131,13 @@ public final class ArchiveScrubber {
     }
 
     /** Returns the chunks of the current record, and the objects of the checkpoints at their entries. */
-    private List<Target> targetsOf(JournalHead head, JournalSection section) throws IOException {
+    private List<ScrubTarget> objectsToScrubInCurrentRecord(JournalHead head, JournalSection section)
+            throws IOException {
         JournalRecord record = journal.forSection(section).read(position.recordNumber());
-        List<Target> found = new ArrayList<>();
+        List<ScrubTarget> found = new ArrayList<>();
         for (ChunkRef chunk : record.chunks()) {
             if (chunk.previousPosition().index() < section.lastIndex()) {
-                found.add(new Target(
+                found.add(new ScrubTarget(
                         chunk.object(),
                         now -> chunk.lastPosition().index() > now.start().index(),
                         () -> originals
@@ -148,8 +153,8 @@ public final class ArchiveScrubber {
                 // A shared piece is checked only with the oldest checkpoint that uses it.
                 Set<ObjectRef> objects = objectsOf(checkpoint);
                 objects.removeAll(i == 0 ? Set.of() : objectsOf(checkpoints.get(i - 1)));
-                objects.forEach(object ->
-                        found.add(new Target(object, now -> now.checkpoints().contains(checkpoint), Optional::empty)));
+                objects.forEach(object -> found.add(
+                        new ScrubTarget(object, now -> now.checkpoints().contains(checkpoint), Optional::empty)));
             }
         }
         return found;
@@ -165,22 +170,22 @@ public final class ArchiveScrubber {
         }
     }
 
-    private Step verifyObject(Target target) throws IOException {
+    private ScrubStepResult verifyObject(ScrubTarget target) throws IOException {
         long bytes = target.object.storedBytes();
         try {
             journal.store().read(target.object);
-            return new Step(bytes, Optional.empty(), false);
+            return new ScrubStepResult(bytes, Optional.empty(), false);
         } catch (DamagedObjectException damage) {
             requireJournalInStore();
             // A sealed timeline belongs to its successor, which may be reading the object.
             JournalHead stored = storedJournalHead();
-            return stored.seal().isEmpty() && target.isLive.test(stored)
+            return stored.seal().isEmpty() && target.isStillReferenced.test(stored)
                     ? repair(target, damage)
-                    : new Step(bytes, Optional.empty(), false);
+                    : new ScrubStepResult(bytes, Optional.empty(), false);
         }
     }
 
-    private Step repair(Target target, DamagedObjectException damage) {
+    private ScrubStepResult repair(ScrubTarget target, DamagedObjectException damage) {
         long bytes = target.object.storedBytes();
         Optional<List<ByteBuffer>> content = target.originalContent.get();
         String problem = damage.problem();
@@ -189,12 +194,13 @@ public final class ArchiveScrubber {
         for (int attempt = 0; attempt < REPAIR_ATTEMPTS && content.isPresent(); attempt++) {
             bytes += 2 * target.object.storedBytes();
             try {
-                return new Step(bytes, Optional.of(damage), journal.store().replace(target.object, content.get()));
+                return new ScrubStepResult(
+                        bytes, Optional.of(damage), journal.store().replace(target.object, content.get()));
             } catch (IOException e) {
                 problem = damage.problem() + ", and cannot be uploaded again (" + e.getMessage() + ")";
             }
         }
-        return new Step(bytes, Optional.of(new DamagedObjectException(damage.key(), problem)), false);
+        return new ScrubStepResult(bytes, Optional.of(new DamagedObjectException(damage.key(), problem)), false);
     }
 
     /** Reads the newest state without changing the writer's, which must check the records of other writers itself. */

@@ -22,7 +22,7 @@ final class ArchiveVerifier {
     private final boolean verifiesContents;
 
     /** If present, the pieces of the newest checkpoint and the objects with these keys are always downloaded. */
-    private final Optional<Predicate<String>> suspectKeys;
+    private final Optional<Predicate<String>> alwaysDownloadKeyFilter;
 
     private final VerificationProgress progress;
 
@@ -31,9 +31,12 @@ final class ArchiveVerifier {
 
     private long omittedProblemCount;
 
-    ArchiveVerifier(boolean verifiesContents, Optional<Predicate<String>> suspectKeys, VerificationProgress progress) {
+    ArchiveVerifier(
+            boolean verifiesContents,
+            Optional<Predicate<String>> alwaysDownloadKeyFilter,
+            VerificationProgress progress) {
         this.verifiesContents = verifiesContents;
-        this.suspectKeys = suspectKeys;
+        this.alwaysDownloadKeyFilter = alwaysDownloadKeyFilter;
         this.progress = progress;
     }
 
@@ -53,7 +56,7 @@ final class ArchiveVerifier {
             } catch (ExpiredTimelineException e) {
                 // The timeline was deleted during the check, so it is no longer part of the backup.
                 problems.keySet()
-                        .removeIf(key -> key.startsWith(journal.layout().root()));
+                        .removeIf(key -> key.startsWith(journal.layout().timelineDirectory()));
             }
         }
         timelines.sort(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
@@ -85,7 +88,7 @@ final class ArchiveVerifier {
 
         private final Map<String, Long> checkpointPieceSizes = new HashMap<>();
         private final Set<String> listedDirectories = new HashSet<>();
-        private final Map<String, Optional<DamagedObjectException>> checkedPieces = new HashMap<>();
+        private final Map<String, Optional<DamagedObjectException>> checkpointPieceResultsByKey = new HashMap<>();
         private long doneSteps;
         private long objectCount;
 
@@ -105,7 +108,7 @@ final class ArchiveVerifier {
             for (JournalSection section : head.sections()) {
                 previous = checkSection(section, previous);
             }
-            Predicate<String> download = piecesToDownload();
+            Predicate<String> download = checkpointPieceDownloadFilter();
             List<Checkpoint> intact = new ArrayList<>();
             for (Checkpoint checkpoint : head.checkpoints()) {
                 if (checkCheckpoint(checkpoint, download)) {
@@ -170,7 +173,7 @@ final class ArchiveVerifier {
                     if (damagedRecords.size() < VerificationReport.PROBLEMS_MAX) {
                         damagedRecords.add(e);
                     } else {
-                        omittedProblemCount += isLive(section, number) ? 1 : 0;
+                        omittedProblemCount += isJournalRecordRetained(section, number) ? 1 : 0;
                     }
                 }
                 if (record.isPresent()) {
@@ -207,7 +210,9 @@ final class ArchiveVerifier {
             // still start from a checkpoint after the record.
             recordLostRange(before, last);
             for (DamagedObjectException damage : damaged) {
-                if (isLive(section, TimelineLayout.numberOf(damage.key()).orElseThrow())) {
+                if (isJournalRecordRetained(
+                        section,
+                        TimelineLayout.recordNumberOrLogIndexOf(damage.key()).orElseThrow())) {
                     reportCorruption(
                             damage,
                             last.index() > before.index()
@@ -218,7 +223,7 @@ final class ArchiveVerifier {
             damaged.clear();
         }
 
-        private boolean isLive(JournalSection section, long number) {
+        private boolean isJournalRecordRetained(JournalSection section, long number) {
             return timeline.head().sections().stream()
                     .anyMatch(now -> now.timeline().equals(section.timeline()) && number >= now.firstRecordNumber());
         }
@@ -229,7 +234,9 @@ final class ArchiveVerifier {
             String key = chunk.object().key();
             try {
                 if (verifiesContents
-                        || suspectKeys.filter(suspect -> suspect.test(key)).isPresent()) {
+                        || alwaysDownloadKeyFilter
+                                .filter(suspect -> suspect.test(key))
+                                .isPresent()) {
                     timeline.readChunk(chunk);
                     return;
                 }
@@ -253,8 +260,8 @@ final class ArchiveVerifier {
         }
 
         /** Selects, by key, the checkpoint pieces whose hash is checked, and not only their size. */
-        private Predicate<String> piecesToDownload() throws IOException {
-            if (suspectKeys.isEmpty() || head.checkpoints().isEmpty()) {
+        private Predicate<String> checkpointPieceDownloadFilter() throws IOException {
+            if (alwaysDownloadKeyFilter.isEmpty() || head.checkpoints().isEmpty()) {
                 return key -> verifiesContents;
             }
             Checkpoint newest = head.checkpoints().get(head.checkpoints().size() - 1);
@@ -263,9 +270,9 @@ final class ArchiveVerifier {
                 CheckpointManifest.read(store, newest).pieces().forEach(piece -> reusable.add(piece.key()));
             } catch (DamagedObjectException e) {
                 // The check of that checkpoint reads the manifest again, and reports the damage.
-                return suspectKeys.get();
+                return alwaysDownloadKeyFilter.get();
             }
-            return suspectKeys.get().or(reusable::contains);
+            return alwaysDownloadKeyFilter.get().or(reusable::contains);
         }
 
         private boolean checkCheckpoint(Checkpoint checkpoint, Predicate<String> download) throws IOException {
@@ -289,7 +296,7 @@ final class ArchiveVerifier {
 
         private Optional<DamagedObjectException> verifyCheckpointPiece(ObjectRef piece, boolean download)
                 throws IOException {
-            Optional<DamagedObjectException> damage = checkedPieces.get(piece.key());
+            Optional<DamagedObjectException> damage = checkpointPieceResultsByKey.get(piece.key());
             if (damage != null) {
                 return damage;
             }
@@ -304,7 +311,7 @@ final class ArchiveVerifier {
             } catch (DamagedObjectException e) {
                 damage = Optional.of(e);
             }
-            checkedPieces.put(piece.key(), damage);
+            checkpointPieceResultsByKey.put(piece.key(), damage);
             return damage;
         }
 

@@ -14,7 +14,7 @@ public record ArchivedEntry(long index, long term, byte type, long timeMillis, i
     private static final byte LOST_ENTRY_TYPE = -1;
 
     /** Returns a stand-in for an unreadable entry, with the term and the time of the given position. */
-    static ArchivedEntry lostPlaceholder(long index, LogPosition known) {
+    static ArchivedEntry placeholderForLostEntry(long index, LogPosition known) {
         return new ArchivedEntry(index, known.term(), LOST_ENTRY_TYPE, known.timeMillis(), 0, ByteBuffer.allocate(0));
     }
 

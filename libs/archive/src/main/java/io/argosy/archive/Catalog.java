@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 record Catalog(
         Origin origin,
-        Retained retained,
+        RetainedLog retained,
         List<Gap> gaps,
         List<Checkpoint> checkpoints,
         Optional<UserTable> users,
@@ -31,13 +31,13 @@ record Catalog(
      *
      * @param start the log entry before the first unexpired entry
      * @param cumulativeChunkBytesAtStart the value of {@link JournalRecord#cumulativeChunkBytes()} at {@code start}
-     * @param ancestors the parts of earlier timelines that hold this timeline's oldest entries, oldest first
+     * @param ancestorTimelineSections the parts of earlier timelines that hold this timeline's oldest entries, oldest first
      * @param firstRecordNumber the first unexpired record of this timeline's own journal
      */
-    record Retained(
+    record RetainedLog(
             LogPosition start,
             long cumulativeChunkBytesAtStart,
-            List<JournalSection> ancestors,
+            List<JournalSection> ancestorTimelineSections,
             long firstRecordNumber) {}
 
     /** The newest backed-up copy of the cluster's user accounts, and the log index at which it was taken. */
@@ -65,7 +65,7 @@ record Catalog(
         return new Catalog(origin, retained, gaps, checkpoints, users, seal, index);
     }
 
-    Catalog withRetainedRange(Retained newRetained, List<Checkpoint> keptCheckpoints) {
+    Catalog withRetainedRange(RetainedLog newRetained, List<Checkpoint> keptCheckpoints) {
         List<Gap> keptGaps = gaps.stream()
                 .filter(gap ->
                         gap.lastBeforeGap().index() >= newRetained.start().index())
@@ -82,7 +82,7 @@ record Catalog(
                         (parent, to) -> to.putUuid(parent.timeline()).putLong(parent.index()));
         retained.start().encode(out);
         out.putLong(retained.cumulativeChunkBytesAtStart())
-                .putList(retained.ancestors(), JournalSection::encode)
+                .putList(retained.ancestorTimelineSections(), JournalSection::encode)
                 .putLong(retained.firstRecordNumber())
                 .putList(gaps, Gap::encode)
                 .putList(checkpoints, Checkpoint::encode)
@@ -98,7 +98,7 @@ record Catalog(
                         new TimelineOwner(in.getUuid(), in.getLong()),
                         in.getLong(),
                         in.getOptional(parent -> new ForkPoint(parent.getUuid(), parent.getLong()))),
-                new Retained(LogPosition.decode(in), in.getLong(), in.getList(JournalSection::decode), in.getLong()),
+                new RetainedLog(LogPosition.decode(in), in.getLong(), in.getList(JournalSection::decode), in.getLong()),
                 in.getList(Gap::decode),
                 in.getList(Checkpoint::decode),
                 in.getOptional(table -> new UserTable(table.getLong(), ObjectRef.decode(table))),

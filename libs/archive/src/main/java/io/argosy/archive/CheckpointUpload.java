@@ -23,8 +23,8 @@ public final class CheckpointUpload {
     static final int PIECE_BYTES = 8 << 20;
 
     private final VerifiedStore store;
-    private final String piecePrefix;
-    private final String manifestPrefix;
+    private final String pieceKeyPrefix;
+    private final String manifestKeyPrefix;
     private final long index;
     private final long firstRequiredLogIndex;
     private final Optional<Checkpoint> baseCheckpoint;
@@ -32,7 +32,7 @@ public final class CheckpointUpload {
     private final long totalBytes;
 
     /** The pieces of checkpoint files that are already in the object store and need no upload, by content hash. */
-    private final Map<Sha256, ObjectRef> storedPieces = new HashMap<>();
+    private final Map<Sha256, ObjectRef> storedFilePiecesByHash = new HashMap<>();
 
     private final List<CheckpointManifest.StateFile> completedFiles = new ArrayList<>();
     private final List<ObjectRef> piecesOfCurrentFile = new ArrayList<>();
@@ -51,8 +51,8 @@ public final class CheckpointUpload {
             Optional<Checkpoint> baseCheckpoint)
             throws IOException {
         this.store = store;
-        this.piecePrefix = layout.prefix(TimelineLayout.STATE_DIRECTORY, index) + writerTerm + "-";
-        this.manifestPrefix = layout.prefix(TimelineLayout.MANIFEST_DIRECTORY, index) + writerTerm + "-";
+        this.pieceKeyPrefix = layout.prefix(TimelineLayout.STATE_DIRECTORY, index) + writerTerm + "-";
+        this.manifestKeyPrefix = layout.prefix(TimelineLayout.MANIFEST_DIRECTORY, index) + writerTerm + "-";
         this.index = index;
         this.firstRequiredLogIndex = firstRequiredLogIndex;
         this.baseCheckpoint = baseCheckpoint;
@@ -70,7 +70,7 @@ public final class CheckpointUpload {
                 // Reuse a stored file piece only if the newest encryption key encrypted it. Other pieces are uploaded
                 // again, so that older keys can be retired.
                 if (piece.key().endsWith(store.fingerprint(piece.hash()))) {
-                    storedPieces.put(piece.hash(), piece);
+                    storedFilePiecesByHash.put(piece.hash(), piece);
                 }
             }
         }
@@ -82,7 +82,7 @@ public final class CheckpointUpload {
         if (file == null) {
             if (manifest.isEmpty()) {
                 manifest = Optional.of(
-                        store.put(manifestPrefix, List.of(new CheckpointManifest(completedFiles).encode())));
+                        store.put(manifestKeyPrefix, List.of(new CheckpointManifest(completedFiles).encode())));
             }
             return false;
         }
@@ -140,10 +140,10 @@ public final class CheckpointUpload {
     private ObjectRef storePiece(ByteBuffer bytes) throws IOException {
         List<ByteBuffer> content = List.of(bytes);
         Sha256 hash = Sha256.of(content);
-        ObjectRef piece = storedPieces.get(hash);
+        ObjectRef piece = storedFilePiecesByHash.get(hash);
         if (piece == null) {
-            piece = store.put(piecePrefix, content, hash);
-            storedPieces.put(hash, piece);
+            piece = store.put(pieceKeyPrefix, content, hash);
+            storedFilePiecesByHash.put(hash, piece);
             uploadedBytes += piece.contentBytes();
         }
         return piece;

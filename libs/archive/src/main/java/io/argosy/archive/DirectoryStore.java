@@ -102,7 +102,7 @@ public final class DirectoryStore implements ObjectStore {
         String after = afterKey;
         while (page.size() < limit) {
             int wanted = limit - page.size();
-            SortedSet<String> keys = firstKeys(directory, after, wanted);
+            SortedSet<String> keys = listKeysAfter(directory, after, wanted);
             for (String key : keys) {
                 attributesOf(root.resolve(key))
                         .filter(BasicFileAttributes::isRegularFile)
@@ -118,7 +118,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public List<String> listDirectories(String directory) throws IOException {
-        return firstKeys(directory, "", Integer.MAX_VALUE).stream()
+        return listKeysAfter(directory, "", Integer.MAX_VALUE).stream()
                 .filter(key -> Files.isDirectory(root.resolve(key)))
                 .map(key -> key.substring(directory.length()))
                 .toList();
@@ -163,7 +163,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     /** Returns the first {@code limit} keys after {@code afterKey}, without holding the whole listing in memory. */
-    private SortedSet<String> firstKeys(String directory, String afterKey, int limit) throws IOException {
+    private SortedSet<String> listKeysAfter(String directory, String afterKey, int limit) throws IOException {
         TreeSet<String> keys = new TreeSet<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(pathOf(directory))) {
             for (Path file : files) {

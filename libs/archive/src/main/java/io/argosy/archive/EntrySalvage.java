@@ -20,7 +20,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
     }
 
     /** Returns the last entry at or before a restorable time; empty if an entry since the preceding checkpoint is lost. */
-    Optional<LogPosition> lastAtOrBefore(long timeMillis) throws IOException {
+    Optional<LogPosition> lastEntryAtOrBefore(long timeMillis) throws IOException {
         LogPosition end = head.checkpoints().stream()
                 .map(Checkpoint::position)
                 .filter(position -> position.timeMillis() <= timeMillis)
@@ -42,13 +42,13 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
     }
 
     private Chunk chunkOf(long index, JournalSection section) throws IOException {
-        LogPosition known = head.contiguousEnd(index, head.gaps());
+        LogPosition known = head.lastContiguousEntryFrom(index, head.gaps());
         Optional<JournalRecord> record = firstJournalRecordFrom(index);
         if (record.isPresent()) {
             for (ChunkRef ref : record.get().chunks()) {
                 if (ref.previousPosition().index() < index
                         && index <= ref.lastPosition().index()) {
-                    return intactPart(ref)
+                    return readChunkWithoutCorruptPayloads(ref)
                             .orElseGet(() -> placeholderChunk(ref.previousPosition(), ref.lastPosition()));
                 }
             }
@@ -62,7 +62,8 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
             return unlisted.get();
         }
         LogPosition last = unlisted.map(Chunk::previousPosition).orElse(known);
-        return placeholderChunk(ArchivedEntry.lostPlaceholder(index - 1, last).position(), last);
+        return placeholderChunk(
+                ArchivedEntry.placeholderForLostEntry(index - 1, last).position(), last);
     }
 
     private Optional<JournalRecord> firstJournalRecordFrom(long index) throws IOException {
@@ -76,7 +77,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
     }
 
     /** Returns the chunk without the payloads in damaged blocks; empty if its headers are unreadable. */
-    private Optional<Chunk> intactPart(ChunkRef ref) throws IOException {
+    private Optional<Chunk> readChunkWithoutCorruptPayloads(ChunkRef ref) throws IOException {
         Envelope.Blocks blocks;
         try {
             blocks = timeline.journal().store().readBlocks(ref.object());
@@ -98,7 +99,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
             entries.add(
                     blocks.isIntact(position, length)
                             ? entry
-                            : ArchivedEntry.lostPlaceholder(entry.index(), entry.position()));
+                            : ArchivedEntry.placeholderForLostEntry(entry.index(), entry.position()));
             position += length;
         }
         return Optional.of(new Chunk(ref.previousPosition(), entries));
@@ -109,7 +110,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
                 previous,
                 LongStream.rangeClosed(previous.index() + 1, last.index())
                         .limit(ChunkBuilder.ENTRIES_MAX)
-                        .mapToObj(index -> ArchivedEntry.lostPlaceholder(index, last))
+                        .mapToObj(index -> ArchivedEntry.placeholderForLostEntry(index, last))
                         .toList());
     }
 

@@ -67,7 +67,7 @@ final class Envelope {
     }
 
     /** Verifies and decrypts a stored object in place: the returned content overwrites the start of the array. */
-    static ByteBuffer unwrap(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
+    static ByteBuffer verifyAndDecrypt(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         Blocks blocks = unwrapBlocks(key, stored, keys);
         if (!blocks.corruptBlocks.isEmpty()) {
             throw new DamagedObjectException(
@@ -87,7 +87,7 @@ final class Envelope {
         }
     }
 
-    /** Like {@link #unwrap}, but continues after a damaged block. */
+    /** Like {@link #verifyAndDecrypt}, but continues after a damaged block. */
     static Blocks unwrapBlocks(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         ByteBuffer header = ByteBuffer.wrap(stored);
         if (stored.length < HEADER_BYTES) {
@@ -113,7 +113,7 @@ final class Envelope {
         byte[] block = new byte[Math.min(BLOCK_BYTES, contentBytes)];
         BitSet damaged = new BitSet();
         for (int number = 0; number < blockCount(contentBytes); number++) {
-            int length = lengthOf(number, contentBytes);
+            int length = blockLengthOf(number, contentBytes);
             damaged.set(number, !cipher.decrypt(number, stored, length, block));
             System.arraycopy(block, 0, stored, number * BLOCK_BYTES, length);
         }
@@ -128,11 +128,11 @@ final class Envelope {
         return Math.max(1, (contentBytes + BLOCK_BYTES - 1) / BLOCK_BYTES);
     }
 
-    private static int lengthOf(int block, long contentBytes) {
+    private static int blockLengthOf(int block, long contentBytes) {
         return (int) Math.min(BLOCK_BYTES, contentBytes - (long) block * BLOCK_BYTES);
     }
 
-    private static int positionOf(int block) {
+    private static int blockPositionOf(int block) {
         return HEADER_BYTES + block * (BLOCK_BYTES + INTEGRITY_TAG_BYTES);
     }
 
@@ -144,7 +144,7 @@ final class Envelope {
 
     /** Streams an object's header, followed by its encrypted blocks. Only one block is in memory at a time. */
     private static final class EncryptingStream extends InputStream {
-        private final Iterator<ByteBuffer> parts;
+        private final Iterator<ByteBuffer> contentBuffers;
         private final long contentBytes;
         private final BlockCipher cipher;
         private final byte[] block;
@@ -155,10 +155,10 @@ final class Envelope {
         private int nextBlock;
 
         EncryptingStream(byte[] header, List<ByteBuffer> content, long contentBytes, BlockCipher cipher) {
-            this.parts = content.iterator();
+            this.contentBuffers = content.iterator();
             this.contentBytes = contentBytes;
             this.cipher = cipher;
-            this.block = new byte[lengthOf(0, contentBytes)];
+            this.block = new byte[blockLengthOf(0, contentBytes)];
             this.ciphertext = new byte[block.length + INTEGRITY_TAG_BYTES];
             this.unreadBytes = ByteBuffer.wrap(header);
         }
@@ -183,10 +183,10 @@ final class Envelope {
             if (unreadBytes.hasRemaining() || nextBlock == blockCount(contentBytes)) {
                 return unreadBytes.hasRemaining();
             }
-            int length = lengthOf(nextBlock, contentBytes);
+            int length = blockLengthOf(nextBlock, contentBytes);
             for (int filled = 0; filled < length; ) {
                 if (!currentPart.hasRemaining()) {
-                    currentPart = parts.next().duplicate();
+                    currentPart = contentBuffers.next().duplicate();
                 }
                 int count = Math.min(currentPart.remaining(), length - filled);
                 currentPart.get(block, filled, count);
@@ -216,7 +216,7 @@ final class Envelope {
             objectKey = new SecretKeySpec(
                     master.derive("object", Arrays.copyOfRange(header, SALT_POSITION, CRC_POSITION)), "AES");
             try {
-                aes = master.encrypts() ? Cipher.getInstance("AES/GCM/NoPadding") : null;
+                aes = master.isEncryptionEnabled() ? Cipher.getInstance("AES/GCM/NoPadding") : null;
                 if (aes != null) {
                     CipherWarmUp.warmUpIfNeeded(contentBytes);
                 }
@@ -242,7 +242,7 @@ final class Envelope {
 
         /** Returns false if the tag does not match. */
         boolean decrypt(int number, byte[] stored, int length, byte[] block) {
-            int position = positionOf(number);
+            int position = blockPositionOf(number);
             if (aes == null) {
                 System.arraycopy(stored, position, block, 0, length);
                 int tag = position + length;

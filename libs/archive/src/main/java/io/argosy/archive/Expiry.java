@@ -23,7 +23,7 @@ final class Expiry {
      * Returns the catalog without its expired parts. It keeps the newest checkpoint at or before the cutoff, all later
      * checkpoints, and the log entries that they need.
      */
-    static Catalog retainedCatalog(Journal journal, JournalHead head, long cutoffMillis) throws IOException {
+    static Catalog catalogWithoutExpiredParts(Journal journal, JournalHead head, long cutoffMillis) throws IOException {
         List<Checkpoint> kept = head.checkpoints();
         while (kept.size() > 1 && kept.get(1).position().timeMillis() <= cutoffMillis) {
             kept = kept.subList(1, kept.size());
@@ -49,7 +49,7 @@ final class Expiry {
         JournalSection own = sections.remove(sections.size() - 1);
         return head.catalog()
                 .withRetainedRange(
-                        new Catalog.Retained(
+                        new Catalog.RetainedLog(
                                 first.start(),
                                 first.cumulativeChunkBytesAtStart(),
                                 List.copyOf(sections),
@@ -62,10 +62,11 @@ final class Expiry {
         // record that is about to be deleted.
         journal.moveHeadMarkerTo(head.recordNumber());
         Sweep sweep = new Sweep(journal, objectsMax);
-        sweep.deleteUpTo(
+        sweep.deleteUnreferencedObjectsUpTo(
                 TimelineLayout.JOURNAL_DIRECTORY, head.catalog().retained().firstRecordNumber() - 1, Set.of());
-        sweep.deleteUpTo(TimelineLayout.LOG_DIRECTORY, head.start().index(), Set.of());
-        sweep.deleteUpTo(
+        sweep.deleteUnreferencedObjectsUpTo(
+                TimelineLayout.LOG_DIRECTORY, head.start().index(), Set.of());
+        sweep.deleteUnreferencedObjectsUpTo(
                 TimelineLayout.USERS_DIRECTORY, head.userTableLogIndex().orElse(0) - 1, Set.of());
         if (sweep.deletedCount < objectsMax && !head.checkpoints().isEmpty()) {
             Set<String> live = new HashSet<>();
@@ -75,8 +76,8 @@ final class Expiry {
             }
             long newestIndex =
                     head.checkpoints().get(head.checkpoints().size() - 1).index();
-            sweep.deleteUpTo(TimelineLayout.MANIFEST_DIRECTORY, newestIndex, live);
-            sweep.deleteUpTo(TimelineLayout.STATE_DIRECTORY, newestIndex, live);
+            sweep.deleteUnreferencedObjectsUpTo(TimelineLayout.MANIFEST_DIRECTORY, newestIndex, live);
+            sweep.deleteUnreferencedObjectsUpTo(TimelineLayout.STATE_DIRECTORY, newestIndex, live);
         }
         return sweep.deletedCount;
     }
@@ -87,8 +88,8 @@ final class Expiry {
      */
     static int deleteTimeline(Journal journal) throws IOException {
         Sweep sweep = new Sweep(journal, Integer.MAX_VALUE);
-        for (String kind : journal.store().directories(journal.layout().root())) {
-            sweep.deleteUpTo(kind, Long.MAX_VALUE, Set.of());
+        for (String kind : journal.store().directories(journal.layout().timelineDirectory())) {
+            sweep.deleteUnreferencedObjectsUpTo(kind, Long.MAX_VALUE, Set.of());
         }
         return sweep.deletedCount;
     }
@@ -108,12 +109,12 @@ final class Expiry {
         }
 
         /** Deletes the objects of one kind numbered up to {@code numberMax}, except those in {@code live}. */
-        void deleteUpTo(String kind, long numberMax, Set<String> live) throws IOException {
+        void deleteUnreferencedObjectsUpTo(String kind, long numberMax, Set<String> live) throws IOException {
             VerifiedStore.Listing listing =
                     journal.store().list(journal.layout().directory(kind));
             while (deletedCount < objectsMax && listing.peek().isPresent()) {
                 String key = listing.next().orElseThrow().key();
-                OptionalLong number = TimelineLayout.numberOf(key);
+                OptionalLong number = TimelineLayout.recordNumberOrLogIndexOf(key);
                 if (number.isPresent() && number.getAsLong() > numberMax) {
                     return;
                 }

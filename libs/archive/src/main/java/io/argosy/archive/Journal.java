@@ -250,7 +250,7 @@ final class Journal {
     private void forEachObjectNumber(String kind, LongConsumer action) throws IOException {
         VerifiedStore.Listing listing = store.list(layout.directory(kind));
         for (var object = listing.next(); object.isPresent(); object = listing.next()) {
-            TimelineLayout.numberOf(object.get().key()).ifPresent(action);
+            TimelineLayout.recordNumberOrLogIndexOf(object.get().key()).ifPresent(action);
         }
     }
 

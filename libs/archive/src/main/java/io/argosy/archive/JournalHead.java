@@ -131,7 +131,7 @@ public final class JournalHead {
         for (Checkpoint checkpoint : checkpoints) {
             if (checkpoint.index() > coveredIndex
                     && containsRange(checkpoint.firstRequiredLogIndex(), checkpoint.index(), gaps)) {
-                LogPosition end = contiguousEnd(checkpoint.index(), gaps);
+                LogPosition end = lastContiguousEntryFrom(checkpoint.index(), gaps);
                 periods.add(new RestorablePeriod(checkpoint.position(), end));
                 coveredIndex = end.index();
             }
@@ -149,7 +149,7 @@ public final class JournalHead {
     }
 
     /** Returns the last log entry that can be read from the given index onward without crossing a gap. */
-    LogPosition contiguousEnd(long index, List<Gap> gaps) {
+    LogPosition lastContiguousEntryFrom(long index, List<Gap> gaps) {
         return gaps.stream()
                 .map(Gap::lastBeforeGap)
                 .filter(end -> end.index() >= index)
@@ -159,7 +159,7 @@ public final class JournalHead {
 
     /** Returns the ranges of journal records of this timeline: first those of its ancestors, then its own. */
     List<JournalSection> sections() {
-        List<JournalSection> sections = new ArrayList<>(catalog.retained().ancestors());
+        List<JournalSection> sections = new ArrayList<>(catalog.retained().ancestorTimelineSections());
         sections.add(new JournalSection(
                 timeline,
                 catalog.retained().firstRecordNumber(),

@@ -93,8 +93,9 @@ record JournalSalvage(Journal journal) {
             if (TimelineLayout.firstIndexOf(key).orElse(0) > limit) {
                 break;
             }
-            Optional<Chunk> chunk =
-                    TimelineLayout.numberOf(key).orElse(0) < fromIndex ? Optional.empty() : findChunk(key);
+            Optional<Chunk> chunk = TimelineLayout.recordNumberOrLogIndexOf(key).orElse(0) < fromIndex
+                    ? Optional.empty()
+                    : findChunk(key);
             if (chunk.isPresent() && first.isEmpty()) {
                 first = chunk;
                 limit = chunk.get().lastPosition().index();

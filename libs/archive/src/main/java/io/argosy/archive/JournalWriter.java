@@ -34,7 +34,7 @@ public final class JournalWriter {
      * When a commit last read or wrote the newest journal record, by the caller's clock. Empty before the first commit
      * and after a failed write.
      */
-    private OptionalLong headCheckedMillis = OptionalLong.empty();
+    private OptionalLong lastHeadAccessMillis = OptionalLong.empty();
 
     /** The record number in the head marker that this writer created last, or 0 if it created none. */
     private long headMarkerNumber;
@@ -143,7 +143,7 @@ public final class JournalWriter {
         // Do not reuse file pieces from a checkpoint of the parent timeline, because the pieces are deleted when the
         // parent expires.
         Optional<Checkpoint> base = newestCheckpoint(head())
-                .filter(newest -> reusePieces && newest.manifest().key().startsWith(layout.root()));
+                .filter(newest -> reusePieces && newest.manifest().key().startsWith(layout.timelineDirectory()));
         long neededFrom = Math.min(neededFromIndex, index + 1);
         return new CheckpointUpload(store, layout, index, writerTerm, neededFrom, directory, base);
     }
@@ -198,7 +198,7 @@ public final class JournalWriter {
      */
     public synchronized CommitResult commitExpiry(long cutoffMillis, long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
-            Catalog expired = Expiry.retainedCatalog(journal, head, cutoffMillis);
+            Catalog expired = Expiry.catalogWithoutExpiredParts(journal, head, cutoffMillis);
             return expired.equals(head.catalog()) ? CommitResult.COMMITTED : append(head, expired, nowMillis);
         });
     }
@@ -217,7 +217,7 @@ public final class JournalWriter {
      * Returns the key of the oldest unexpired journal record if the store has lost it, but still has the newest record.
      * The loss of the newest record fails the next commit instead. Takes one small request if nothing is lost.
      */
-    public Optional<String> findMissingFirstRecord() throws IOException {
+    public Optional<String> oldestRecordKeyIfMissing() throws IOException {
         JournalHead head = head();
         long first = head.catalog().retained().firstRecordNumber();
         if (journal.hasRecord(first) || !journal.hasRecord(head.recordNumber())) {
@@ -256,10 +256,10 @@ public final class JournalWriter {
         if (head.seal().isPresent()) {
             return CommitResult.SEALED;
         }
-        if (headCheckedMillis.isEmpty()
-                || Math.abs(nowMillis - headCheckedMillis.getAsLong()) > CACHED_HEAD_TTL_MILLIS) {
+        if (lastHeadAccessMillis.isEmpty()
+                || Math.abs(nowMillis - lastHeadAccessMillis.getAsLong()) > CACHED_HEAD_TTL_MILLIS) {
             refresh();
-            headCheckedMillis = OptionalLong.of(nowMillis);
+            lastHeadAccessMillis = OptionalLong.of(nowMillis);
         }
         return head().recordNumber() == head.recordNumber() ? change.applyTo(head) : conflictOrSealedResult();
     }
@@ -269,7 +269,7 @@ public final class JournalWriter {
     }
 
     private CommitResult append(JournalHead head, JournalRecord record) throws IOException {
-        headCheckedMillis = OptionalLong.empty();
+        lastHeadAccessMillis = OptionalLong.empty();
         // An emptied store would accept the new record, although nothing could be restored from it. The preceding
         // record may also be gone because another writer has continued the journal and expired that record.
         if (!journal.contains(head.record())) {
@@ -292,7 +292,7 @@ public final class JournalWriter {
             throw new IOException("the store reports that " + layout.journalRecordKey(record.number())
                     + " exists, but does not return it");
         }
-        headCheckedMillis = OptionalLong.of(record.writtenMillis());
+        lastHeadAccessMillis = OptionalLong.of(record.writtenMillis());
         return created ? CommitResult.COMMITTED : conflictOrSealedResult();
     }
 

@@ -89,9 +89,9 @@ public final class Timeline {
         LogPosition periodEnd = containing.get().to();
         LogPosition end;
         try {
-            end = periodEnd.timeMillis() == timeMillis ? periodEnd : lastAtOrBefore(now, periodEnd, timeMillis);
+            end = periodEnd.timeMillis() == timeMillis ? periodEnd : lastEntryAtOrBefore(now, periodEnd, timeMillis);
         } catch (DamagedObjectException e) {
-            end = salvageReaderOrThrow(e).lastAtOrBefore(timeMillis).orElseThrow(() -> e);
+            end = salvageReaderOrThrow(e).lastEntryAtOrBefore(timeMillis).orElseThrow(() -> e);
         }
         return planRestore(now, end.index(), end).orElseThrow();
     }
@@ -126,7 +126,7 @@ public final class Timeline {
             throw new ArchiveException("The backup timeline " + id() + " does not contain entry " + index + ".");
         }
         if (!now.containsRange(index + 1, index + 1, now.gaps())) {
-            return now.contiguousEnd(index, now.gaps());
+            return now.lastContiguousEntryFrom(index, now.gaps());
         }
         // Get the position from the chunk that holds the next entry. A restore needs that chunk anyway, and should not
         // fail because an earlier chunk is damaged.
@@ -248,7 +248,8 @@ public final class Timeline {
      * Returns the last log entry at or before {@code timeMillis}, which must be earlier than the time of
      * {@code periodEnd}.
      */
-    private LogPosition lastAtOrBefore(JournalHead now, LogPosition periodEnd, long timeMillis) throws IOException {
+    private LogPosition lastEntryAtOrBefore(JournalHead now, LogPosition periodEnd, long timeMillis)
+            throws IOException {
         for (JournalSection section : now.sections()) {
             // A parent timeline may have entries after the branch point. Stop at the section's last index to skip them.
             long lastIndex = Math.min(section.lastIndex(), periodEnd.index());

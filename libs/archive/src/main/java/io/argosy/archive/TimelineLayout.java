@@ -21,19 +21,20 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     static final String USERS_DIRECTORY = "users";
     static final String SCRUB_DIRECTORY = "scrub";
 
-    private static final Pattern KEY_NUMBERS = Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
+    private static final Pattern NUMBERS_IN_KEY_PATTERN =
+            Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
 
     /** Returns the layout of another timeline of the same broker group. */
     TimelineLayout forTimeline(UUID other) {
         return new TimelineLayout(groupDirectory, other);
     }
 
-    String root() {
+    String timelineDirectory() {
         return groupDirectory + timeline + "/";
     }
 
     String directory(String kind) {
-        return root() + kind + "/";
+        return timelineDirectory() + kind + "/";
     }
 
     String journalRecordKey(long number) {
@@ -49,7 +50,7 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     }
 
     String expiredMarkerKey() {
-        return root() + "expired";
+        return timelineDirectory() + "expired";
     }
 
     String chunkPrefix(long firstIndex, long lastIndex, long writerTerm) {
@@ -66,8 +67,8 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
      * log index for a chunk, and the log index for any other object. Returns empty for a key that this class did not
      * produce.
      */
-    static OptionalLong numberOf(String key) {
-        Matcher numbers = KEY_NUMBERS.matcher(key);
+    static OptionalLong recordNumberOrLogIndexOf(String key) {
+        Matcher numbers = NUMBERS_IN_KEY_PATTERN.matcher(key);
         if (!numbers.find()) {
             return OptionalLong.empty();
         }
@@ -76,7 +77,7 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
 
     /** Returns the first log index in the key of a chunk; empty for a key that this class did not produce. */
     static OptionalLong firstIndexOf(String key) {
-        Matcher numbers = KEY_NUMBERS.matcher(key);
+        Matcher numbers = NUMBERS_IN_KEY_PATTERN.matcher(key);
         return numbers.find() ? OptionalLong.of(Long.parseLong(numbers.group(1))) : OptionalLong.empty();
     }
 

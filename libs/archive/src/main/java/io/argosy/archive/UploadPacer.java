@@ -16,7 +16,7 @@ final class UploadPacer {
     static final int BYTES_BETWEEN_PAUSES = 256 << 10;
 
     private final Runnable pause;
-    private int stepBytes;
+    private int bytesSinceLastPause;
 
     private UploadPacer(Runnable pause) {
         this.pause = pause;
@@ -30,7 +30,7 @@ final class UploadPacer {
             for (int position = part.position(); position < part.limit(); ) {
                 int length = pacer.acquireBytes(part.limit() - position);
                 digest.update(part.slice(position, length));
-                pacer.stepBytes += length;
+                pacer.bytesSinceLastPause += length;
                 position += length;
             }
         }
@@ -38,17 +38,17 @@ final class UploadPacer {
     }
 
     /** Returns the same content, in streams that pause on the reading thread. */
-    static ObjectContent pace(ObjectContent content, Runnable pause) {
+    static ObjectContent withPeriodicPauses(ObjectContent content, Runnable pause) {
         return new ObjectContent(content.sizeBytes(), () -> new UploadPacer(pause).new PacedStream(content.open()));
     }
 
     /** Pauses if the current step is complete, and returns how many of the wanted bytes may be processed next. */
     private int acquireBytes(int wantedBytes) {
-        if (stepBytes == BYTES_BETWEEN_PAUSES) {
-            stepBytes = 0;
+        if (bytesSinceLastPause == BYTES_BETWEEN_PAUSES) {
+            bytesSinceLastPause = 0;
             pause.run();
         }
-        return Math.min(wantedBytes, BYTES_BETWEEN_PAUSES - stepBytes);
+        return Math.min(wantedBytes, BYTES_BETWEEN_PAUSES - bytesSinceLastPause);
     }
 
     private final class PacedStream extends InputStream {
@@ -66,7 +66,7 @@ final class UploadPacer {
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
             int count = source.read(target, offset, acquireBytes(length));
-            stepBytes += Math.max(0, count);
+            bytesSinceLastPause += Math.max(0, count);
             return count;
         }
     }

@@ -52,7 +52,7 @@ final class VerifiedStore {
         int contentBytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
         ObjectRef ref = new ObjectRef(keyPrefix + fingerprint(hash), contentBytes, hash);
         ObjectContent stored = Envelope.wrap(ref.key(), content, hash, keys.newestKey());
-        if (!store.create(ref.key(), UploadPacer.pace(stored, pause))) {
+        if (!store.create(ref.key(), UploadPacer.withPeriodicPauses(stored, pause))) {
             if (find(ref.key()).isEmpty()) {
                 throw new IOException("the object " + ref.key() + " was deleted while it was being uploaded");
             }
@@ -71,7 +71,7 @@ final class VerifiedStore {
     /** Returns the content of an object, or empty if the key does not exist. */
     Optional<ByteBuffer> find(String key) throws IOException {
         Optional<byte[]> stored = store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX + 1);
-        return stored.isEmpty() ? Optional.empty() : Optional.of(Envelope.unwrap(key, stored.get(), keys));
+        return stored.isEmpty() ? Optional.empty() : Optional.of(Envelope.verifyAndDecrypt(key, stored.get(), keys));
     }
 
     ByteBuffer read(String key) throws IOException {

@@ -22,7 +22,7 @@ final class ArchiveScrubberTest {
     private static final long NOW = SampleArchive.timeOf(100);
 
     /** Has the entries of the child timeline only, so those of the parent's chunks differ. */
-    private static final ArchiveScrubber.Originals ORIGINALS = new ArchiveScrubber.Originals() {
+    private static final ArchiveScrubber.RepairSource ORIGINALS = new ArchiveScrubber.RepairSource() {
         @Override
         public Optional<ChunkBuilder> entries(ChunkRef chunk) {
             return Optional.of(SampleArchive.chunk(
@@ -50,8 +50,8 @@ final class ArchiveScrubberTest {
     private static List<String> finishScrubPass(ArchiveScrubber scrubber) throws IOException {
         List<String> found = new ArrayList<>();
         while (scrubber.isDue(NOW)) {
-            ArchiveScrubber.Step step = scrubber.scrubNext(NOW);
-            step.damage().ifPresent(damage -> found.add((step.repaired() ? "repaired " : "") + damage.key()));
+            ArchiveScrubber.ScrubStepResult step = scrubber.scrubNext(NOW);
+            step.corruption().ifPresent(damage -> found.add((step.repaired() ? "repaired " : "") + damage.key()));
         }
         return found;
     }
@@ -136,7 +136,7 @@ final class ArchiveScrubberTest {
     }
 
     @Test
-    void emptiedStoreIsNotWrittenTo() throws IOException {
+    void scrubFailsWithoutWritingIfAllObjectsWereDeleted() throws IOException {
         for (String key : store.keys()) {
             store.delete(key);
         }

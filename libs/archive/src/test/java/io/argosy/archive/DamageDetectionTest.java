@@ -46,7 +46,7 @@ class DamageDetectionTest {
         for (String key : objects) {
             byte[] original = bytesOf(key);
             for (Damage damage : Damage.values()) {
-                injectDamage(damage, key, objects);
+                injectCorruption(damage, key, objects);
 
                 VerificationReport report = archive.verify(true, VerificationProgress.NONE);
                 assertThat(report.problems())
@@ -200,7 +200,7 @@ class DamageDetectionTest {
         assertThat(SampleArchive.read(timeline, from, plan.end().index())).isEqualTo(expected);
     }
 
-    private void injectDamage(Damage damage, String key, List<String> objects) throws IOException {
+    private void injectCorruption(Damage damage, String key, List<String> objects) throws IOException {
         byte[] bytes = bytesOf(key);
         switch (damage) {
             case DELETED -> store.delete(key);

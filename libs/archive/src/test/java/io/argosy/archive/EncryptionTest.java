@@ -64,7 +64,8 @@ class EncryptionTest {
 
         assertThat(stream.read()).isEqualTo(-1);
         assertThat(object.open().readAllBytes()).isEqualTo(byteByByte);
-        assertThat(Envelope.unwrap("g1/a", byteByByte, SampleArchive.keys())).isEqualTo(ByteBuffer.wrap(bytes));
+        assertThat(Envelope.verifyAndDecrypt("g1/a", byteByByte, SampleArchive.keys()))
+                .isEqualTo(ByteBuffer.wrap(bytes));
     }
 
     @Test

@@ -82,7 +82,7 @@ class GoldenArchiveTest {
         crc.update(ByteBuffer.wrap(stored).putInt(4, 2).limit(Envelope.HEADER_BYTES - 4));
         ByteBuffer.wrap(stored).putInt(Envelope.HEADER_BYTES - 4, (int) crc.getValue());
 
-        assertThatThrownBy(() -> Envelope.unwrap("g1/a", stored, ArchiveKeys.NONE))
+        assertThatThrownBy(() -> Envelope.verifyAndDecrypt("g1/a", stored, ArchiveKeys.NONE))
                 .isExactlyInstanceOf(ArchiveException.class)
                 .hasMessageContainingAll("g1/a", "format version 2", "Upgrade Argosy");
     }

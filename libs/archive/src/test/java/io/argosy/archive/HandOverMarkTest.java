@@ -1,7 +1,7 @@
 package io.argosy.archive;
 
+import static io.argosy.archive.SampleArchive.CHILD_TIMELINE_OWNER;
 import static io.argosy.archive.SampleArchive.OWNER;
-import static io.argosy.archive.SampleArchive.SUCCESSOR;
 import static io.argosy.archive.SampleArchive.TIMELINE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HandOverMarkTest {
 
     private static final HandOverMark MARK = new HandOverMark("g1", TIMELINE, 5);
-    private static final Seal TAKE_OVER_SEAL = new Seal(Seal.Reason.TAKE_OVER, SUCCESSOR.groupUuid(), 0);
+    private static final Seal TAKE_OVER_SEAL = new Seal(Seal.Reason.TAKE_OVER, CHILD_TIMELINE_OWNER.groupUuid(), 0);
 
     private final InMemoryStore store = new InMemoryStore();
     private SampleArchive sample;
@@ -28,7 +28,7 @@ class HandOverMarkTest {
     }
 
     @Test
-    void markSurvivesLaterRecordsAndATakeOverButChildTimelinesDoNotInheritIt() throws IOException {
+    void handOverMarkSurvivesATakeOverButIsNotInheritedByTheNewTimeline() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
         sample.append(9).commitCheckpoint(9, 8).commitUsers(9, "alice").expire(9);
 
@@ -36,11 +36,12 @@ class HandOverMarkTest {
                 .contains(TAKE_OVER_SEAL);
 
         assertThat(MARK.isActiveIn(cancelHandOver())).isTrue();
-        assertThat(sample.takeOver(9).timeline().head().handOverIndex()).isEmpty();
+        assertThat(sample.sealAndForkTimeline(9).timeline().head().handOverIndex())
+                .isEmpty();
     }
 
     @Test
-    void sealingWithTheMarkOfACancelledHandOverFailsEvenAfterANewHandOver() throws IOException {
+    void markOfACancelledHandOverCanNeverSealTheTimeline() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
         assertThat(cancelHandOver().handOverIndex()).isEmpty();
         assertThat(sample.archive.sealIfHandOverActive(MARK, TAKE_OVER_SEAL).seal())
@@ -54,14 +55,14 @@ class HandOverMarkTest {
     }
 
     @Test
-    void cancellingAHandOverFencesAnInFlightWriteOfItsMark() throws IOException {
+    void handOverMarkCannotBeCommittedAfterAConcurrentCancellation() throws IOException {
         cancelHandOver();
 
         assertThat(sample.writer.commitHandOverMark(sample.now())).isEqualTo(CommitResult.CONFLICT);
     }
 
     @Test
-    void forcedRecoverySealInvalidatesTheMark() throws IOException {
+    void sealingTheTimelineForRecoveryInvalidatesTheHandOverMark() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
         sample.archive.seal(TIMELINE, new Seal(Seal.Reason.RECOVERY, OWNER.groupUuid(), 0));
 

@@ -49,7 +49,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void sealFencesARunningWriterAndTheFirstSealStays() throws IOException {
+    void sealedJournalRejectsWritesAndIgnoresASecondSeal() throws IOException {
         sample.append(5);
         Seal seal = new Seal(Seal.Reason.TAKE_OVER, new UUID(9, 9), timeOf(6));
 
@@ -63,7 +63,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void writerIsFencedWhenASealRecordTakesThePlaceOfItsLostRecord() throws IOException {
+    void writerIsFencedWhenItsLostJournalRecordIsReplacedByASeal() throws IOException {
         Journal journal = sample.timeline().journal();
         JournalWriter sealer = secondWriter();
         assertThat(commit(sealer, "a", 3, timeOf(3))).isEqualTo(CommitResult.COMMITTED);
@@ -84,19 +84,19 @@ class JournalWriterTest {
         store.delete(
                 sample.writer.head().catalog().users().orElseThrow().object().key());
 
-        assertThat(sample.takeOver(5).timeline().newestUserTable()).isEmpty();
+        assertThat(sample.sealAndForkTimeline(5).timeline().newestUserTable()).isEmpty();
     }
 
     @Test
-    void anotherOwnerCannotWriteAndAnOpenTimelineCannotBeForked() throws IOException {
+    void unsealedTimelineRejectsForksAndWritesByAnotherOwner() throws IOException {
         sample.append(5).commitCheckpoint(5, 1);
 
         assertThatThrownBy(() -> sample.archive.resumeWriter(TIMELINE, new TimelineOwner(OWNER.groupUuid(), 1)))
                 .hasMessageContaining("in recovery epoch 0, not to");
         assertThatThrownBy(() -> sample.archive.forkTimeline(
-                        SampleArchive.CHILD_TIMELINE, SampleArchive.SUCCESSOR, TIMELINE, 5, 0))
+                        SampleArchive.CHILD_TIMELINE, SampleArchive.CHILD_TIMELINE_OWNER, TIMELINE, 5, 0))
                 .hasMessageContaining("it is not sealed");
-        assertThatThrownBy(() -> sample.takeOver(4)).hasMessageContaining("not restorable at entry 4");
+        assertThatThrownBy(() -> sample.sealAndForkTimeline(4)).hasMessageContaining("not restorable at entry 4");
     }
 
     @Test
@@ -113,7 +113,7 @@ class JournalWriterTest {
     void recordsExpiredByAnotherWriterAreNotReportedAsLost() throws IOException {
         JournalWriter deposed = writerWhoseRecordsExpired();
 
-        assertThat(deposed.findMissingFirstRecord()).isEmpty();
+        assertThat(deposed.oldestRecordKeyIfMissing()).isEmpty();
         assertThat(commit(deposed, "a", 4, timeOf(3))).isEqualTo(CommitResult.CONFLICT);
     }
 
@@ -127,7 +127,7 @@ class JournalWriterTest {
         assertThat(objectNumbers("/journal/"))
                 .doesNotContain(1L)
                 .contains(checking.head().recordNumber());
-        assertThat(checking.findMissingFirstRecord()).isEmpty();
+        assertThat(checking.oldestRecordKeyIfMissing()).isEmpty();
     }
 
     @Test
@@ -141,7 +141,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void checkpointIsRejectedIfThePiecesThatItReusesMayHaveExpired() throws IOException {
+    void incrementalCheckpointIsRejectedIfReusedObjectsMayHaveExpired() throws IOException {
         sample.append(30).commitCheckpoint(10, 1);
         CheckpointUpload slow = sample.uploadCheckpoint(sample.writer, 30, 1);
 
@@ -185,7 +185,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void parentTimelineIsDeletedOnlyWhenUnreferencedAndStillFencesWriters() throws IOException {
+    void parentTimelineIsKeptWhileReferencedAndRejectsWritersAfterDeletion() throws IOException {
         JournalWriter oldSite = sample.writer;
         sample.populate().expire(70);
         assertThat(sample.archive.deleteExpiredTimelines(timeOf(100))).isZero();
@@ -310,7 +310,7 @@ class JournalWriterTest {
 
     private List<Long> objectNumbers(String directory) {
         return keysContaining(directory).stream()
-                .map(key -> TimelineLayout.numberOf(key).orElseThrow())
+                .map(key -> TimelineLayout.recordNumberOrLogIndexOf(key).orElseThrow())
                 .toList();
     }
 }

@@ -41,7 +41,7 @@ final class SalvageTest {
                 .commitCheckpoint(4, 1)
                 .append(10, 15)
                 .append(20)
-                .takeOver(18)
+                .sealAndForkTimeline(18)
                 .append(25)
                 .commitCheckpoint(22, 1)
                 .commitCheckpoint(24, 1)
@@ -75,7 +75,7 @@ final class SalvageTest {
     private static boolean containsEntry(String key, long index) {
         return key.contains((index <= 18 ? SampleArchive.TIMELINE : SampleArchive.CHILD_TIMELINE) + "/log/")
                 && TimelineLayout.firstIndexOf(key).orElseThrow() <= index
-                && index <= TimelineLayout.numberOf(key).orElseThrow();
+                && index <= TimelineLayout.recordNumberOrLogIndexOf(key).orElseThrow();
     }
 
     @Test

@@ -20,7 +20,7 @@ public final class SampleArchive {
     public static final UUID TIMELINE = new UUID(1, 1);
     public static final UUID CHILD_TIMELINE = new UUID(1, 2);
     public static final TimelineOwner OWNER = new TimelineOwner(new UUID(2, 1), 0);
-    public static final TimelineOwner SUCCESSOR = new TimelineOwner(new UUID(2, 2), 0);
+    public static final TimelineOwner CHILD_TIMELINE_OWNER = new TimelineOwner(new UUID(2, 2), 0);
     public static final long START_MILLIS =
             Instant.parse("2026-12-25T14:00:00Z").toEpochMilli();
     public static final String KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
@@ -29,7 +29,7 @@ public final class SampleArchive {
     JournalWriter writer;
     private final Path tempDir;
     /** Distinguishes the entries that a child timeline adds from those of its parent. */
-    private String historyLabel = "a";
+    private String currentTimelineLabel = "a";
 
     /** Begins the timeline {@link #TIMELINE}. */
     public SampleArchive(ObjectStore store, ArchiveKeys keys, String group, Path tempDir) throws IOException {
@@ -96,7 +96,7 @@ public final class SampleArchive {
                 .commitCheckpoint(20, 12)
                 .append(30);
         commitGap(40).append(50).commitCheckpoint(45, 41).append(60);
-        return takeOver(55).append(65).commitCheckpoint(62, 52).append(70);
+        return sealAndForkTimeline(55).append(65).commitCheckpoint(62, 52).append(70);
     }
 
     /** Commits one record with a chunk that ends at each index. */
@@ -104,7 +104,7 @@ public final class SampleArchive {
         List<ChunkRef> chunks = new ArrayList<>();
         LogPosition previous = writer.head().lastPosition();
         for (long last : lastIndexes) {
-            ChunkRef chunk = writer.upload(chunk(historyLabel, previous, last), 1);
+            ChunkRef chunk = writer.upload(chunk(currentTimelineLabel, previous, last), 1);
             chunks.add(chunk);
             previous = chunk.lastPosition();
         }
@@ -112,7 +112,8 @@ public final class SampleArchive {
     }
 
     SampleArchive commitGap(long resumeAfter) throws IOException {
-        return assertCommitted(writer.commitGap(entry(historyLabel, resumeAfter).position(), now()));
+        return assertCommitted(
+                writer.commitGap(entry(currentTimelineLabel, resumeAfter).position(), now()));
     }
 
     SampleArchive commitUsers(long index, String table) throws IOException {
@@ -136,10 +137,10 @@ public final class SampleArchive {
         return upload;
     }
 
-    SampleArchive takeOver(long forkIndex) throws IOException {
-        archive.seal(TIMELINE, new Seal(Seal.Reason.TAKE_OVER, SUCCESSOR.groupUuid(), now()));
-        writer = archive.forkTimeline(CHILD_TIMELINE, SUCCESSOR, TIMELINE, forkIndex, now());
-        historyLabel = "b";
+    SampleArchive sealAndForkTimeline(long forkIndex) throws IOException {
+        archive.seal(TIMELINE, new Seal(Seal.Reason.TAKE_OVER, CHILD_TIMELINE_OWNER.groupUuid(), now()));
+        writer = archive.forkTimeline(CHILD_TIMELINE, CHILD_TIMELINE_OWNER, TIMELINE, forkIndex, now());
+        currentTimelineLabel = "b";
         return this;
     }
 

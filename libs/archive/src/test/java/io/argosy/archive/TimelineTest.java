@@ -98,7 +98,7 @@ class TimelineTest {
     }
 
     @Test
-    void tailingReaderSeesNewEntriesThenAGapThenTheSeal() throws IOException {
+    void tailingReaderReportsNewEntriesGapsAndTheEndOfASealedTimeline() throws IOException {
         Timeline timeline = sample.append(10).timeline();
         EntryReader reader = timeline.read(4, Long.MAX_VALUE, Runnable::run);
         List<ArchivedEntry> read = new ArrayList<>();
@@ -115,7 +115,7 @@ class TimelineTest {
 
         assertThat(timeline.planLatestRestore().positionBeforeFirstEntry())
                 .isEqualTo(entry("a", 20).position());
-        sample.takeOver(25);
+        sample.sealAndForkTimeline(25);
         assertThat(SampleArchive.drain(timeline.read(21, Long.MAX_VALUE, Runnable::run), read))
                 .isInstanceOf(EntryReader.Sealed.class);
         assertThat(read).endsWith(entry("a", 25));
@@ -151,7 +151,7 @@ class TimelineTest {
     }
 
     @Test
-    void planningAndReadAheadDoNotGrowWithTheJournal() throws IOException {
+    void restorePlanningAndReadAheadNeedFewRequestsForALongJournal() throws IOException {
         sample.append(1).commitCheckpoint(1, 1);
         for (int last = 2; last <= 1_000; last++) {
             sample.append(last);
@@ -203,7 +203,7 @@ class TimelineTest {
     }
 
     @Test
-    void earlierCheckpointCanReplaceADamagedOneButNotAcrossAGap() throws IOException {
+    void restoreCanFallBackToAnEarlierCheckpointButNotAcrossALogGap() throws IOException {
         Timeline timeline = sample.populate().timeline();
 
         RestorePlan earlier =
@@ -215,10 +215,10 @@ class TimelineTest {
     }
 
     @Test
-    void latestUserTableSurvivesAForkAtAnEarlierIndex() throws IOException {
+    void timelineForkedAtAnEarlierIndexInheritsTheLatestUserTable() throws IOException {
         sample.append(20).commitCheckpoint(5, 1).commitUsers(3, "alice, bob").commitUsers(18, "alice");
 
-        sample.takeOver(10);
+        sample.sealAndForkTimeline(10);
 
         assertThat(sample.timeline().newestUserTable()).contains(StandardCharsets.UTF_8.encode("alice"));
         assertThat(sample.commitUsers(11, "carol").timeline().newestUserTable())
@@ -228,7 +228,7 @@ class TimelineTest {
     @Test
     void multipleUnrelatedOpenTimelinesAreReportedAsAmbiguous() throws IOException {
         sample.archive.openWriter(
-                SampleArchive.CHILD_TIMELINE, SampleArchive.SUCCESSOR, new LogPosition(0, 0, 0, 0), 0);
+                SampleArchive.CHILD_TIMELINE, SampleArchive.CHILD_TIMELINE_OWNER, new LogPosition(0, 0, 0, 0), 0);
 
         assertThatThrownBy(sample.archive::currentTimeline)
                 .hasMessageContainingAll(SampleArchive.TIMELINE.toString(), SampleArchive.CHILD_TIMELINE.toString());

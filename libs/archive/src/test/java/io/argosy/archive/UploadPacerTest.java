@@ -19,7 +19,7 @@ final class UploadPacerTest {
     }
 
     @Test
-    void hashingPausesAfterEachStepRegardlessOfBufferSizes() {
+    void hashingPausesAtFixedByteIntervalsRegardlessOfBufferSizes() {
         List<ByteBuffer> parts = List.of(
                 ByteBuffer.wrap(bytes, 0, 10),
                 ByteBuffer.allocate(0),
@@ -33,8 +33,8 @@ final class UploadPacerTest {
     }
 
     @Test
-    void pacedStreamPreservesContentAndPausesAfterEachStep() throws IOException {
-        ObjectContent paced = UploadPacer.pace(ObjectContent.of(bytes), () -> pauses++);
+    void pacedStreamPreservesContentAndPausesAtFixedByteIntervals() throws IOException {
+        ObjectContent paced = UploadPacer.withPeriodicPauses(ObjectContent.of(bytes), () -> pauses++);
 
         assertThat(paced.open().readAllBytes()).isEqualTo(bytes);
         assertThat(paced.open().readAllBytes()).isEqualTo(bytes);

@@ -38,7 +38,7 @@ public final class StalledStreams implements AutoCloseable {
     }
 
     /** Lets the server send the bodies of all responses; otherwise it can send 64 KiB of them. */
-    public void acceptResponses() throws IOException {
+    public void openResponseFlowControlWindow() throws IOException {
         writeFrame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array());
     }
 

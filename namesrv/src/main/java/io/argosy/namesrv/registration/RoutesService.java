@@ -31,7 +31,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
         DescribeRoutesResponse.Builder response = DescribeRoutesResponse.newBuilder();
         String own = request.getOwnGroup();
         table.groups(group -> !group.name().equals(own) && !callerHasCurrentTopics(group, known))
-                .forEach(topics -> response.addGroups(routes(topics)));
+                .forEach(topics -> response.addGroups(toGroupRoutesProto(topics)));
         responses.onNext(response.build());
         responses.onCompleted();
     }
@@ -44,7 +44,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 && topics.getTopicsVersion() == group.topicsVersion();
     }
 
-    private static GroupRoutes routes(GroupTopics topics) {
+    private static GroupRoutes toGroupRoutesProto(GroupTopics topics) {
         BrokerGroupRoute group = topics.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())

@@ -34,9 +34,9 @@ final class BrokerGroupNameOwners {
      * How long after the name server's start a broker group that reconnects late can reclaim its name from another
      * broker group. This succeeds only if the late group has owned the name for longer than the other group.
      */
-    static final Duration RECLAIM_WINDOW = Duration.ofMinutes(10);
+    static final Duration NAME_RECLAIM_WINDOW_AFTER_STARTUP = Duration.ofMinutes(10);
 
-    static final Duration RESERVATION_MAX = Duration.ofDays(1);
+    static final Duration NAME_RESERVATION_DURATION_MAX = Duration.ofDays(1);
 
     private final long reservationMinNanos;
     private final OptionalLong startNanos;
@@ -98,21 +98,21 @@ final class BrokerGroupNameOwners {
         }
         boolean hadItLonger = newcomer.groupNameOwnershipNanos() > owner.ownershipNanos();
         if (connected) {
-            return hadItLonger && nameServerStartedWithin(RECLAIM_WINDOW, nowNanos)
+            return hadItLonger && nameServerStartedWithin(NAME_RECLAIM_WINDOW_AFTER_STARTUP, nowNanos)
                     ? Optional.empty()
-                    : rejected("another group, " + owner.groupUuid + ", is registered as " + name
+                    : permanentRejection("another group, " + owner.groupUuid + ", is registered as " + name
                             + " and connected; yours is " + uuid
                             + ". Give one of the two another name (group) or another name server (namesrv)");
         }
         return hadItLonger || isReservationExpired(owner, nowNanos) || reusesAddressOf(owner, newcomer)
                 ? Optional.empty()
-                : rejected("the name " + name + " is reserved for another group, " + owner.groupUuid
+                : permanentRejection("the name " + name + " is reserved for another group, " + owner.groupUuid
                         + ", which is not connected now; yours is " + uuid
                         + ". Give yours another name (group), or restart this name server if the other one is"
                         + " permanently gone");
     }
 
-    private static Optional<RegistrationResult.Rejected> rejected(String reason) {
+    private static Optional<RegistrationResult.Rejected> permanentRejection(String reason) {
         return Optional.of(new RegistrationResult.Rejected(reason, false));
     }
 
@@ -129,7 +129,8 @@ final class BrokerGroupNameOwners {
     }
 
     private boolean isReservationExpired(NameReservation owner, long nowNanos) {
-        long keptNanos = Math.max(reservationMinNanos, Math.min(owner.ownershipNanos(), RESERVATION_MAX.toNanos()));
+        long keptNanos = Math.max(
+                reservationMinNanos, Math.min(owner.ownershipNanos(), NAME_RESERVATION_DURATION_MAX.toNanos()));
         return nowNanos - owner.lastSeenNanos >= keptNanos;
     }
 

@@ -38,7 +38,7 @@ final class BrokerGroupRouteState {
      * The custom retry policies of consumer groups, as listed in the latest registration from any replica. Every
      * replica registers again when a policy changes.
      */
-    private List<GroupRetries> retries = List.of();
+    private List<GroupRetries> consumerGroupRetryPolicies = List.of();
 
     /**
      * The consumer groups that were reading from this broker group when its last replica stopped sending heartbeats.
@@ -117,7 +117,7 @@ final class BrokerGroupRouteState {
     void register(long session, ReplicaRegistration state, long nowNanos) {
         replicasById.put(state.replicaId(), new ReplicaState(session, state, nowNanos));
         autoCreate = state.autoCreate();
-        retries = state.retries();
+        consumerGroupRetryPolicies = state.consumerGroupRetryPolicies();
         updateTerm(state.replicaId(), state.token());
         if (state.topicsVersion() > topicsVersion) {
             topics.clear();
@@ -159,7 +159,7 @@ final class BrokerGroupRouteState {
         return true;
     }
 
-    boolean knowsTopicsUpTo(long version) {
+    boolean hasTopicsVersionAtLeast(long version) {
         return topicsVersion >= version;
     }
 
@@ -193,10 +193,10 @@ final class BrokerGroupRouteState {
             topics.values().removeIf(topic -> !topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE));
             topicsVersion = -1;
             autoCreate = AutoCreate.getDefaultInstance();
-            consumerGroupsBeforeOutage = retries.stream()
+            consumerGroupsBeforeOutage = consumerGroupRetryPolicies.stream()
                     .filter(group -> group.getBegunTopicsCount() > 0)
                     .toList();
-            retries = List.of();
+            consumerGroupRetryPolicies = List.of();
         }
         if (leader.isPresent() && !replicasById.containsKey(leader.get())) {
             leader = Optional.empty();
@@ -226,8 +226,8 @@ final class BrokerGroupRouteState {
     }
 
     /** Returns the consumer group's retry policy, if it has a custom policy in this broker group. */
-    Optional<GroupRetries> retries(String consumerGroup) {
-        return retries.stream()
+    Optional<GroupRetries> retryPolicyOf(String consumerGroup) {
+        return consumerGroupRetryPolicies.stream()
                 .filter(retries -> retries.getGroup().equals(consumerGroup))
                 .findFirst();
     }

@@ -15,7 +15,7 @@ import java.util.List;
  *     restarts, as far as the replica remembers
  * @param incarnation a number that identifies the replica's process and changes on restart; 0 if not reported
  * @param namespaces the client namespaces that have their own topics and consumer groups, as known to the replica
- * @param retries the custom retry policies of consumer groups
+ * @param consumerGroupRetryPolicies the custom retry policies of consumer groups
  * @param draining whether the broker group is being drained before its removal
  */
 public record ReplicaRegistration(
@@ -28,13 +28,13 @@ public record ReplicaRegistration(
         long groupNameOwnershipNanos,
         long incarnation,
         SeparateNamespaces namespaces,
-        List<GroupRetries> retries,
+        List<GroupRetries> consumerGroupRetryPolicies,
         boolean draining) {
 
     public ReplicaRegistration {
         replicas = List.copyOf(replicas);
         topics = List.copyOf(topics);
-        retries = List.copyOf(retries);
+        consumerGroupRetryPolicies = List.copyOf(consumerGroupRetryPolicies);
         if (replicas.stream().noneMatch(replica -> replica.getReplicaId() == replicaId)) {
             throw new IllegalArgumentException("replica " + replicaId + " is not among the group's replicas");
         }

@@ -40,9 +40,9 @@ public final class RouteTable {
     private static final int REMOVED_GROUPS_MAX = 1000;
 
     private final long expiryNanos;
-    private final BrokerGroupNameOwners owners;
+    private final BrokerGroupNameOwners groupNameOwners;
     private final Map<String, BrokerGroupRouteState> groups = new TreeMap<>();
-    private final Map<Long, RejectedReplica> rejected = new TreeMap<>();
+    private final Map<Long, RejectedReplica> rejectedReplicas = new TreeMap<>();
 
     /**
      * The broker groups that were recently removed from the cluster. They are remembered in order to reject a lagging
@@ -70,7 +70,7 @@ public final class RouteTable {
      */
     public RouteTable(Duration expiry, OptionalLong startNanos) {
         this.expiryNanos = expiry.toNanos();
-        this.owners = new BrokerGroupNameOwners(expiry, startNanos);
+        this.groupNameOwners = new BrokerGroupNameOwners(expiry, startNanos);
     }
 
     /**
@@ -122,7 +122,7 @@ public final class RouteTable {
                 }
                 group.register(sessionId, state, nowNanos);
                 updateNamespaces();
-                owners.onRegistrationAccepted(state, nowNanos);
+                groupNameOwners.onRegistrationAccepted(state, nowNanos);
                 log.info(
                         "replica registered group={} replica={} term={} topics={}",
                         group.name,
@@ -151,7 +151,7 @@ public final class RouteTable {
                 BrokerGroupRouteState group = groups.get(left.groupName());
                 if (group != null && group.matchesUuidAndRecoveryEpoch(left)) {
                     groups.remove(group.name);
-                    owners.release(group.name, group.groupUuid);
+                    groupNameOwners.release(group.name, group.groupUuid);
                     updateNamespaces();
                 }
                 return rejectRemovedGroup(left);
@@ -170,12 +170,12 @@ public final class RouteTable {
                     replacementsByGroupUuid.remove(
                             replacementsByGroupUuid.keySet().iterator().next());
                 }
-                owners.release(successor.groupName(), replaced);
+                groupNameOwners.release(successor.groupName(), replaced);
             }
         }
 
         private RegistrationResult rejectRemovedGroup(RegistrationFencingToken left) {
-            rejected.remove(sessionId);
+            rejectedReplicas.remove(sessionId);
             return new Rejected(
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
         }
@@ -183,14 +183,18 @@ public final class RouteTable {
         /** Applies an incremental update to the broker group's topic list, and updates the group's term and leader. */
         public RegistrationResult applyDelta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(newer, nowNanos, group -> acceptOrRequestFullState(group.applyTopicChanges(changes)));
+                return applyUpdateUnlessRejected(
+                        newer, nowNanos, group -> acceptOrRequestFullState(group.applyTopicChanges(changes)));
             }
         }
 
         /** Records a replica's heartbeat, and updates the term and leader of its broker group. */
         public RegistrationResult heartbeat(RegistrationFencingToken newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(newer, nowNanos, group -> acceptOrRequestFullState(group.knowsTopicsUpTo(topicsVersion)));
+                return applyUpdateUnlessRejected(
+                        newer,
+                        nowNanos,
+                        group -> acceptOrRequestFullState(group.hasTopicsVersionAtLeast(topicsVersion)));
             }
         }
 
@@ -200,7 +204,7 @@ public final class RouteTable {
          */
         public void onStreamClosed() {
             synchronized (RouteTable.this) {
-                rejected.remove(sessionId);
+                rejectedReplicas.remove(sessionId);
                 currentGroup().ifPresent(group -> {
                     if (group.markDisconnected(sessionId, replicaId)) {
                         log.info("replica disconnected group={} replica={}", group.name, replicaId);
@@ -213,7 +217,7 @@ public final class RouteTable {
             return upToDate ? new Accepted() : new FullStateRequired();
         }
 
-        private RegistrationResult update(
+        private RegistrationResult applyUpdateUnlessRejected(
                 RegistrationFencingToken newer,
                 long nowNanos,
                 Function<BrokerGroupRouteState, RegistrationResult> change) {
@@ -232,7 +236,7 @@ public final class RouteTable {
                 return new FullStateRequired();
             }
             fencingToken = Optional.of(newer);
-            owners.recordHeartbeat(newer.groupName(), nowNanos);
+            groupNameOwners.recordHeartbeat(newer.groupName(), nowNanos);
             return change.apply(group);
         }
 
@@ -246,7 +250,7 @@ public final class RouteTable {
             }
             Optional<Rejected> rejection = RouteTable.this.findRejection(state, nowNanos);
             if (rejection.filter(r -> !r.temporary()).isPresent()) {
-                rejected.put(
+                rejectedReplicas.put(
                         sessionId,
                         new RejectedReplica(
                                 state.token().groupName(),
@@ -254,7 +258,7 @@ public final class RouteTable {
                                 state.ownAddress(),
                                 rejection.get().reason()));
             } else {
-                rejected.remove(sessionId);
+                rejectedReplicas.remove(sessionId);
             }
             return rejection.map(r -> r);
         }
@@ -280,8 +284,8 @@ public final class RouteTable {
     }
 
     /** Returns the connected replicas whose registration is rejected, in the order in which they connected. */
-    public synchronized List<RejectedReplica> rejected() {
-        return List.copyOf(rejected.values());
+    public synchronized List<RejectedReplica> rejectedReplicas() {
+        return List.copyOf(rejectedReplicas.values());
     }
 
     /**
@@ -289,7 +293,7 @@ public final class RouteTable {
      * without replicas stays listed for as long as its name is reserved for it, so that operators can see that the
      * group is missing.
      */
-    public synchronized void expire(long nowNanos) {
+    public synchronized void removeExpiredReplicas(long nowNanos) {
         for (BrokerGroupRouteState group : groups.values()) {
             boolean hadReplicas = !group.isExpired();
             group.expireReplicas(nowNanos - expiryNanos);
@@ -301,8 +305,8 @@ public final class RouteTable {
                         Duration.ofNanos(expiryNanos).toSeconds());
             }
         }
-        owners.removeExpired(nowNanos);
-        groups.values().removeIf(group -> group.isExpired() && !owners.isReserved(group.name));
+        groupNameOwners.removeExpired(nowNanos);
+        groups.values().removeIf(group -> group.isExpired() && !groupNameOwners.isReserved(group.name));
         updateNamespaces();
     }
 
@@ -350,7 +354,7 @@ public final class RouteTable {
     /** Returns the consumer group's custom retry policy, from the first broker group that has one. */
     public synchronized Optional<GroupRetries> retryPolicy(String consumerGroup) {
         return groups.values().stream()
-                .flatMap(group -> group.retries(consumerGroup).stream())
+                .flatMap(group -> group.retryPolicyOf(consumerGroup).stream())
                 .findFirst();
     }
 
@@ -381,7 +385,7 @@ public final class RouteTable {
     public record GroupTopics(BrokerGroupRoute group, Optional<List<TopicRoute>> topics) {}
 
     /** Returns the broker groups that host the topic, sorted by name; empty if the topic is unknown. */
-    public synchronized List<TopicPlacement> placements(String topic) {
+    public synchronized List<TopicPlacement> queuesPerBrokerGroup(String topic) {
         List<TopicPlacement> places = new ArrayList<>();
         for (BrokerGroupRouteState group : groups.values()) {
             TopicRoute route = group.topics.get(topic);
@@ -406,7 +410,8 @@ public final class RouteTable {
         }
         BrokerGroupRouteState group = groups.get(token.groupName());
         if (group == null || group.isExpired() || !group.groupUuid.equals(token.groupUuid())) {
-            return owners.rejectIfNameUnavailable(state, group != null && group.hasConnectedReplica(), nowNanos);
+            return groupNameOwners.rejectIfNameUnavailable(
+                    state, group != null && group.hasConnectedReplica(), nowNanos);
         }
         if (token.recoveryEpoch() < group.recoveryEpoch) {
             return Optional.of(new Rejected(

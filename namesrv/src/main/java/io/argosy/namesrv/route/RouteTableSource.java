@@ -17,20 +17,20 @@ public final class RouteTableSource implements RouteSource {
     }
 
     @Override
-    public List<BrokerGroup> routedGroupNames() {
+    public List<BrokerGroup> allBrokerGroups() {
         return table.groups().stream().map(RouteTableSource::toBrokerGroup).toList();
     }
 
     @Override
-    public List<TopicQueues> placements(String topic) {
-        return table.placements(topic).stream()
+    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
+        return table.queuesPerBrokerGroup(topic).stream()
                 .map(place -> TopicQueues.of(toBrokerGroup(place.group()), place.topic()))
                 .toList();
     }
 
     @Override
     public List<RejectedReplica> rejectedReplicas() {
-        return table.rejected().stream()
+        return table.rejectedReplicas().stream()
                 .map(rejected -> new RejectedReplica(
                         rejected.groupName(),
                         rejected.groupUuid(),

@@ -80,7 +80,7 @@ public final class NameServerClientListener implements AutoCloseable {
                 new ClientSettingsNegotiator(
                         ClientSettingsPolicy.DEFAULT,
                         group -> retries.apply(group)
-                                .map(NameServerClientListener::settings)
+                                .map(NameServerClientListener::clientSettingsWithRetryPolicy)
                                 .orElse(ClientSettingsPolicy.DEFAULT)),
                 (delay, action) -> delayedExecutor(delay.toNanos(), NANOSECONDS, Runnable::run)
                         .execute(action));
@@ -97,7 +97,8 @@ public final class NameServerClientListener implements AutoCloseable {
                                 forward(
                                         call,
                                         routes,
-                                        group -> onwardCalls.forward(call, group, () -> rejectUnverified(call)));
+                                        group -> onwardCalls.forward(
+                                                call, group, () -> rejectRouteQueryOnAuthorizationTimeout(call)));
                             } else if (!localCalls.tryHandle(call)) {
                                 forward(call, routes, group -> onwardCalls.forward(call, group));
                             }
@@ -121,7 +122,7 @@ public final class NameServerClientListener implements AutoCloseable {
         return new NameServerClientListener(server, telemetry, onwardCalls);
     }
 
-    private static ClientSettingsPolicy settings(GroupRetries own) {
+    private static ClientSettingsPolicy clientSettingsWithRetryPolicy(GroupRetries own) {
         return ClientSettingsPolicy.DEFAULT.withRedelivery(
                 own.getAttempts(),
                 own.getDelaysMillisList().stream().map(Duration::ofMillis).toList());
@@ -136,7 +137,7 @@ public final class NameServerClientListener implements AutoCloseable {
      * server cannot authorize queries itself, because only brokers know the users. If it answered anyway, a client
      * could bypass authorization by setting a short deadline.
      */
-    private static void rejectUnverified(IncomingCall call) {
+    private static void rejectRouteQueryOnAuthorizationTimeout(IncomingCall call) {
         call.reject(
                 Code.HA_NOT_AVAILABLE,
                 "no broker confirmed in time that this client has permission to look up the topic; try again");

@@ -57,7 +57,7 @@ final class RegistrationTest {
     void start() throws Exception {
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), MESSAGE_BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         server = builder.addService(
                         new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance))
                 .build()
@@ -78,13 +78,13 @@ final class RegistrationTest {
 
         Responses responses = register(fullUpdate());
         assertThat(responses.next().getOk()).isTrue();
-        assertThat(table.placements("orders")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
         assertThat(table.groups().get(0).replicas().get(0).connected()).isTrue();
         channel.shutdownNow();
 
         await().untilAsserted(() ->
                 assertThat(table.groups().get(0).replicas().get(0).connected()).isFalse());
-        assertThat(table.placements("orders")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
     }
 
     @Test

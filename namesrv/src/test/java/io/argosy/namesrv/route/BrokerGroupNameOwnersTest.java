@@ -26,7 +26,7 @@ final class BrokerGroupNameOwnersTest {
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.of(nowNanos));
 
     @Test
-    void afterARestartThePreviousOwnerGetsItsNameEvenIfAnotherGroupRegistersFirst() {
+    void previousOwnerKeepsTheNameAfterANameServerRestartDespiteRegisteringSecond() {
         RegistrationSession stranger = table.openSession();
         RegistrationSession owner = table.openSession();
 
@@ -36,7 +36,7 @@ final class BrokerGroupNameOwnersTest {
 
         advanceTime(Duration.ofMinutes(1));
         assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(Rejected.class);
-        assertThat(table.rejected())
+        assertThat(table.rejectedReplicas())
                 .singleElement()
                 .satisfies(rejected -> assertThat(rejected.groupUuid()).isEqualTo(OTHER_GROUP));
         assertThat(onlyGroup()).isEqualTo(OWNER);
@@ -62,10 +62,10 @@ final class BrokerGroupNameOwnersTest {
     }
 
     @Test
-    void newGroupGetsAFreeNameAfterTheStartupGracePeriod() {
+    void newGroupCanClaimAnUnusedNameOnlyAfterTheStartupGracePeriod() {
         RegistrationSession newborn = table.openSession();
         assertThat(register(newborn, OWNER, NO_PRIOR_OWNERSHIP)).isEqualTo(new Rejected(reason(newborn), true));
-        assertThat(table.rejected()).isEmpty();
+        assertThat(table.rejectedReplicas()).isEmpty();
 
         advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
 
@@ -86,11 +86,11 @@ final class BrokerGroupNameOwnersTest {
     }
 
     @Test
-    void longRunningGroupIsNotReplacedByADecommissionedGroup() {
+    void formerOwnerCannotReclaimTheNameFromALongRunningSuccessor() {
         advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
         RegistrationSession successor = table.openSession();
         register(successor, OTHER_GROUP, NO_PRIOR_OWNERSHIP);
-        for (int minute = 0; minute < BrokerGroupNameOwners.RECLAIM_WINDOW.toMinutes(); minute++) {
+        for (int minute = 0; minute < BrokerGroupNameOwners.NAME_RECLAIM_WINDOW_AFTER_STARTUP.toMinutes(); minute++) {
             advanceTime(Duration.ofMinutes(1));
             assertThat(heartbeat(successor, OTHER_GROUP)).isEqualTo(new Accepted());
         }
@@ -101,7 +101,7 @@ final class BrokerGroupNameOwnersTest {
     }
 
     @Test
-    void nameIsReservedDuringARestartForAsLongAsItWasOwned() {
+    void disconnectedOwnerKeepsTheNameForAPeriodEqualToItsOwnershipTime() {
         RegistrationSession owner = table.openSession();
         register(owner, OWNER, Duration.ofHours(1));
         owner.onStreamClosed();
@@ -116,8 +116,8 @@ final class BrokerGroupNameOwnersTest {
     }
 
     @Test
-    void groupThatOwnedTheNameLongerReclaimsItAfterTheCurrentOwnerStops() {
-        advanceTime(BrokerGroupNameOwners.RECLAIM_WINDOW);
+    void longTimeOwnerReclaimsTheNameOnceTheNewOwnerDisconnects() {
+        advanceTime(BrokerGroupNameOwners.NAME_RECLAIM_WINDOW_AFTER_STARTUP);
         RegistrationSession stranger = table.openSession();
         register(stranger, OTHER_GROUP, NO_PRIOR_OWNERSHIP);
         RegistrationSession owner = table.openSession();
@@ -138,12 +138,12 @@ final class BrokerGroupNameOwnersTest {
                 copy.applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos);
 
         assertThat(verdict).isInstanceOf(Rejected.class);
-        assertThat(table.rejected().get(0).address().getClientPort()).isEqualTo(10999);
+        assertThat(table.rejectedReplicas().get(0).address().getClientPort()).isEqualTo(10999);
         assertThat(heartbeat(original, OWNER)).isEqualTo(new Accepted());
         original.onStreamClosed();
         assertThat(copy.applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos))
                 .isEqualTo(new Accepted());
-        assertThat(table.rejected()).isEmpty();
+        assertThat(table.rejectedReplicas()).isEmpty();
     }
 
     @Test
@@ -159,7 +159,7 @@ final class BrokerGroupNameOwnersTest {
 
     private void advanceTime(Duration time) {
         nowNanos += time.toNanos();
-        table.expire(nowNanos);
+        table.removeExpiredReplicas(nowNanos);
     }
 
     private UUID onlyGroup() {

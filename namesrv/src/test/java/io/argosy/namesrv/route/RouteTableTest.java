@@ -45,8 +45,8 @@ final class RouteTableTest {
         assertThat(group.replicas())
                 .extracting(r -> r.address().getClientPort())
                 .containsExactly(10911, 10912, 10913);
-        assertThat(table.placements("orders")).hasSize(1);
-        assertThat(table.placements("unknown")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("unknown")).isEmpty();
     }
 
     @Test
@@ -87,7 +87,7 @@ final class RouteTableTest {
         lagging.applyFullRegistration(registration(2, followerToken(7), 3, "orders"), nowNanos);
 
         assertThat(table.groups()).isEmpty();
-        assertThat(table.rejected()).isEmpty();
+        assertThat(table.rejectedReplicas()).isEmpty();
         table.openSession()
                 .applyFullRegistration(
                         registration(1, new RegistrationFencingToken("g1", RECREATED_GROUP, 0, 1, Optional.of(1)), 0),
@@ -153,7 +153,7 @@ final class RouteTableTest {
 
         assertThat(connectedFlags(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
-        assertThat(table.placements("orders")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
     }
 
     @Test
@@ -175,16 +175,16 @@ final class RouteTableTest {
         leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         leader.onStreamClosed();
 
-        table.expire(nowNanos + TimeUnit.SECONDS.toNanos(119));
+        table.removeExpiredReplicas(nowNanos + TimeUnit.SECONDS.toNanos(119));
         assertThat(table.groups()).hasSize(1);
-        table.expire(nowNanos + TimeUnit.SECONDS.toNanos(120));
+        table.removeExpiredReplicas(nowNanos + TimeUnit.SECONDS.toNanos(120));
 
         assertThat(table.groups()).isEmpty();
-        assertThat(table.placements("orders")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("orders")).isEmpty();
     }
 
     @Test
-    void deadGroupKeepsItsFifoTopicsWhileItsNameIsReserved() {
+    void fifoTopicsStayRoutedToADeadBrokerGroupUntilItsNameReservationExpires() {
         RegistrationSession leader = table.openSession();
         leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         TopicRoute inOrder = topic("steps").toBuilder()
@@ -193,17 +193,17 @@ final class RouteTableTest {
         nowNanos += TimeUnit.HOURS.toNanos(1);
         leader.applyDelta(leaderToken(7, 1), new TopicChanges(1, 2, List.of(inOrder), List.of()), nowNanos);
 
-        table.expire(nowNanos + TimeUnit.MINUTES.toNanos(2));
-        table.expire(nowNanos + TimeUnit.MINUTES.toNanos(59));
+        table.removeExpiredReplicas(nowNanos + TimeUnit.MINUTES.toNanos(2));
+        table.removeExpiredReplicas(nowNanos + TimeUnit.MINUTES.toNanos(59));
 
         assertThat(connectedFlags(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
         assertThat(onlyGroup().autoCreate().getEnabled()).isFalse();
         assertThat(table.liveGroupCount()).isZero();
-        assertThat(table.placements("orders")).isEmpty();
-        assertThat(table.placements("steps")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("steps")).hasSize(1);
 
-        table.expire(nowNanos + TimeUnit.HOURS.toNanos(1));
+        table.removeExpiredReplicas(nowNanos + TimeUnit.HOURS.toNanos(1));
         assertThat(table.groups()).isEmpty();
     }
 
@@ -214,13 +214,13 @@ final class RouteTableTest {
         nowNanos += TimeUnit.HOURS.toNanos(1);
         leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
         nowNanos += TimeUnit.MINUTES.toNanos(5);
-        table.expire(nowNanos);
+        table.removeExpiredReplicas(nowNanos);
 
         assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
         assertThat(leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos))
                 .isEqualTo(new Accepted());
 
-        assertThat(table.placements("orders")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
         assertThat(onlyGroup().leader()).contains(1);
     }
 
@@ -232,10 +232,10 @@ final class RouteTableTest {
         for (int minute = 0; minute < 10; minute++) {
             nowNanos += TimeUnit.MINUTES.toNanos(1);
             assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
-            table.expire(nowNanos);
+            table.removeExpiredReplicas(nowNanos);
         }
 
-        assertThat(table.placements("orders")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
     }
 
     @Test
@@ -247,14 +247,14 @@ final class RouteTableTest {
 
         nowNanos += TimeUnit.SECONDS.toNanos(120);
         leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
-        table.expire(nowNanos);
+        table.removeExpiredReplicas(nowNanos);
 
         assertThat(connectedFlags(onlyGroup())).containsExactly(true, false, false);
         assertThat(silent.heartbeat(followerToken(7), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
-    void wipedGroupIsRejectedWhileTheOldOneIsConnectedAndThenReplacesIt() {
+    void recreatedBrokerGroupIsAcceptedOnlyAfterTheOldGroupDisconnects() {
         RegistrationSession old = table.openSession();
         RegistrationSession recreated = table.openSession();
         old.applyFullRegistration(registration(1, leaderToken(70, 1), 9, "orders"), nowNanos);
@@ -269,8 +269,8 @@ final class RouteTableTest {
 
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED_GROUP);
         assertThat(onlyGroup().term()).isEqualTo(1);
-        assertThat(table.placements("orders")).isEmpty();
-        assertThat(table.placements("fresh")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("orders")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("fresh")).hasSize(1);
         assertThat(old.heartbeat(leaderToken(71, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
     }
 
@@ -286,7 +286,7 @@ final class RouteTableTest {
 
         assertThat(verdict).isEqualTo(new Accepted());
         assertThat(onlyGroup().leader()).contains(2);
-        assertThat(table.placements("lost")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("lost")).isEmpty();
         assertThat(former.heartbeat(leaderToken(70, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
         assertThat(former.applyFullRegistration(registration(1, leaderToken(71, 1), 10), nowNanos))
                 .isInstanceOf(Rejected.class);
@@ -304,8 +304,8 @@ final class RouteTableTest {
         first.applyDelta(leaderToken(7, 1), new TopicChanges(3, 4, List.of(), List.of("bills")), nowNanos);
         assertThat(second.applyDelta(followerToken(7), changes, nowNanos)).isEqualTo(new Accepted());
 
-        assertThat(table.placements("orders")).isEmpty();
-        assertThat(table.placements("bills")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("orders")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("bills")).isEmpty();
         assertThat(onlyGroup().topicsVersion()).isEqualTo(4);
     }
 
@@ -319,7 +319,7 @@ final class RouteTableTest {
                 .isEqualTo(new FullStateRequired());
         assertThat(leader.heartbeat(leaderToken(7, 1), 2, nowNanos)).isEqualTo(new FullStateRequired());
         assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
-        assertThat(table.placements("b")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("b")).isEmpty();
     }
 
     @Test
@@ -328,7 +328,7 @@ final class RouteTableTest {
 
         table.openSession().applyFullRegistration(registration(2, followerToken(7), 4, "orders"), nowNanos);
 
-        assertThat(table.placements("bills")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("bills")).hasSize(1);
     }
 
     @Test
@@ -368,7 +368,7 @@ final class RouteTableTest {
         table.openSession().applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         table.openSession().applyFullRegistration(registration(1, other, 1, "orders"), nowNanos);
 
-        assertThat(table.placements("orders"))
+        assertThat(table.queuesPerBrokerGroup("orders"))
                 .extracting(TopicPlacement::group)
                 .extracting(BrokerGroupRoute::name)
                 .containsExactly("g0", "g1");

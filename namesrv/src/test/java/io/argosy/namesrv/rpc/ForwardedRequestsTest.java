@@ -62,7 +62,7 @@ class ForwardedRequestsTest {
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final List<String> callers = new CopyOnWriteArrayList<>();
+    private final List<String> receivedClientIds = new CopyOnWriteArrayList<>();
     private final List<AutoCloseable> resources = new ArrayList<>();
     private final AtomicInteger pendingPolls = new AtomicInteger();
     private int deadPort;
@@ -96,7 +96,7 @@ class ForwardedRequestsTest {
                     public <Q, A> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
                         plaintextFlagSeen = ClientHeaders.of(headers).plaintext();
-                        callers.add(String.valueOf(headers.get(CLIENT_ID)));
+                        receivedClientIds.add(String.valueOf(headers.get(CLIENT_ID)));
                         return next.startCall(call, headers);
                     }
                 })
@@ -117,12 +117,12 @@ class ForwardedRequestsTest {
                 limits,
                 new RouteSource() {
                     @Override
-                    public List<BrokerGroup> routedGroupNames() {
+                    public List<BrokerGroup> allBrokerGroups() {
                         return List.of(group);
                     }
 
                     @Override
-                    public List<TopicQueues> placements(String topic) {
+                    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                         return List.of();
                     }
                 },
@@ -219,14 +219,14 @@ class ForwardedRequestsTest {
                 .build();
         // Opens both connections, so that no handshake counts against the deadline below.
         assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
-        callers.clear();
+        receivedClientIds.clear();
         brokerHangs = true;
 
         QueryRouteResponse response =
                 client.withDeadlineAfter(6, TimeUnit.SECONDS).queryRoute(request);
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
-        assertThat(callers).as("the broker was asked").containsExactly("rust@1");
+        assertThat(receivedClientIds).as("the broker was asked").containsExactly("rust@1");
     }
 
     @Test
@@ -279,7 +279,7 @@ class ForwardedRequestsTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
-        assertThat(callers).containsExactly("rust@1", "rust@1");
+        assertThat(receivedClientIds).containsExactly("rust@1", "rust@1");
         await().until(() -> limits.responseBudget().usedBytes() == 0);
     }
 }

@@ -67,7 +67,7 @@ final class NameServerClientListenerTest {
         listener = NameServerClientListener.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 tls,
-                ClientLimits.ofProcess(1 << 10),
+                ClientLimits.fromProcessResources(1 << 10),
                 new RouteTableSource(table),
                 table::namespaces,
                 table::retryPolicy,
@@ -107,11 +107,11 @@ final class NameServerClientListenerTest {
     }
 
     @Test
-    void unknownTopicHasAVirtualRouteWithAutoCreate() {
+    void unknownTopicHasARouteIfAutoCreateIsEnabled() {
         register(true);
 
         assertThat(route("unknown").getMessageQueuesList()).hasSize(8);
-        assertThat(table.placements("unknown")).isEmpty();
+        assertThat(table.queuesPerBrokerGroup("unknown")).isEmpty();
     }
 
     @Test

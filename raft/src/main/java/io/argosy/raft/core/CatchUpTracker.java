@@ -11,8 +11,8 @@ final class CatchUpTracker {
     private static final long SAMPLE_INTERVAL_NANOS = 1_000_000_000;
 
     private long lastSampleNanos;
-    private long olderSampleIndex = Long.MAX_VALUE;
-    private long newerSampleIndex = Long.MAX_VALUE;
+    private long lastLogIndexAtPreviousSample = Long.MAX_VALUE;
+    private long lastLogIndexAtLatestSample = Long.MAX_VALUE;
 
     /**
      * Starts tracking when this replica becomes the leader. Initially, a peer counts as caught up only if it has all
@@ -20,19 +20,19 @@ final class CatchUpTracker {
      */
     void start(long lastIndex, long nowNanos) {
         lastSampleNanos = nowNanos;
-        olderSampleIndex = lastIndex;
-        newerSampleIndex = lastIndex;
+        lastLogIndexAtPreviousSample = lastIndex;
+        lastLogIndexAtLatestSample = lastIndex;
     }
 
     void tick(long lastIndex, long nowNanos) {
         if (nowNanos - lastSampleNanos >= SAMPLE_INTERVAL_NANOS) {
             lastSampleNanos = nowNanos;
-            olderSampleIndex = newerSampleIndex;
-            newerSampleIndex = lastIndex;
+            lastLogIndexAtPreviousSample = lastLogIndexAtLatestSample;
+            lastLogIndexAtLatestSample = lastIndex;
         }
     }
 
     boolean isCaughtUp(long matchIndex, long lastIndex) {
-        return matchIndex >= olderSampleIndex && lastIndex - matchIndex <= LAG_ENTRIES_MAX;
+        return matchIndex >= lastLogIndexAtPreviousSample && lastIndex - matchIndex <= LAG_ENTRIES_MAX;
     }
 }

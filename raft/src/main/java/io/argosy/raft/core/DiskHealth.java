@@ -13,14 +13,14 @@ final class DiskHealth {
     /** How many minimum election timeouts a slow disk may lag. A shorter lag delays sends less than a leader change. */
     private static final int TOLERATED_LAG_ELECTION_TIMEOUTS = 4;
 
-    private static final int SLOW_GRACE_TIMEOUTS = 40;
+    private static final int SLOW_DISK_GRACE_ELECTION_TIMEOUTS = 40;
 
     private final long electionMinNanos;
     private final long electionMaxNanos;
 
     private boolean slow;
     private long notSlowSinceNanos;
-    private long onlyThisSlowSinceNanos;
+    private long onlyLocalDiskSlowSinceNanos;
 
     // A commit index that this disk has yet to reach, and when it was observed.
     private long commitIndexAwaitingFsync;
@@ -28,7 +28,7 @@ final class DiskHealth {
 
     private boolean full;
     private long fullSinceNanos;
-    private boolean wasFull;
+    private boolean wasRecentlyFull;
     private long hasSpaceSinceNanos;
 
     DiskHealth(RaftCoreConfig config) {
@@ -54,7 +54,7 @@ final class DiskHealth {
 
     void updateLag(long commitIndex, long durableIndex, boolean onlyThisSlow, long nowNanos) {
         if (!onlyThisSlow) {
-            onlyThisSlowSinceNanos = nowNanos;
+            onlyLocalDiskSlowSinceNanos = nowNanos;
         }
         if (durableIndex >= commitIndexAwaitingFsync) {
             commitIndexAwaitingFsync = commitIndex;
@@ -63,9 +63,9 @@ final class DiskHealth {
     }
 
     /** Returns whether this disk lacks an entry that was committed long ago, or has long been the only slow one. */
-    boolean delaysSendsTooLong(long nowNanos) {
+    boolean hasLaggedBehindPeersTooLong(long nowNanos) {
         return nowNanos - awaitingFsyncSinceNanos > TOLERATED_LAG_ELECTION_TIMEOUTS * electionMinNanos
-                || nowNanos - onlyThisSlowSinceNanos > SLOW_GRACE_TIMEOUTS * electionMinNanos;
+                || nowNanos - onlyLocalDiskSlowSinceNanos > SLOW_DISK_GRACE_ELECTION_TIMEOUTS * electionMinNanos;
     }
 
     void full(boolean fullNow, long nowNanos) {
@@ -75,8 +75,9 @@ final class DiskHealth {
             hasSpaceSinceNanos = nowNanos;
         }
         full = fullNow;
-        wasFull = fullNow
-                || (wasFull && nowNanos - hasSpaceSinceNanos < DISK_FULL_GRACE_ELECTION_TIMEOUTS * electionMaxNanos);
+        wasRecentlyFull = fullNow
+                || (wasRecentlyFull
+                        && nowNanos - hasSpaceSinceNanos < DISK_FULL_GRACE_ELECTION_TIMEOUTS * electionMaxNanos);
     }
 
     boolean isSlow() {
@@ -85,7 +86,7 @@ final class DiskHealth {
 
     /** Returns whether the disk is full or was full recently (R35). */
     boolean isFull() {
-        return wasFull;
+        return wasRecentlyFull;
     }
 
     /** Returns whether the disk is still full after there was enough time to trim old entries. */
@@ -94,6 +95,6 @@ final class DiskHealth {
     }
 
     boolean isSlowOrFull() {
-        return slow || wasFull;
+        return slow || wasRecentlyFull;
     }
 }

@@ -29,14 +29,14 @@ final class LogReplicator {
     private final RaftCoreConfig config;
     private final RaftLogView log;
     private final RaftOutbox outbox;
-    private final MissingDataTracker missing;
+    private final MissingDataTracker missingDataTracker;
     private final AdaptiveElectionTimeout timeouts;
     private PeerProgress[] peers = new PeerProgress[0];
     private QuorumIndexCalculator quorum = new QuorumIndexCalculator(1);
     private boolean selfIsVoter;
 
     private List<LogRead> logReads = new ArrayList<>();
-    private boolean sendDue;
+    private boolean appendSendScheduled;
 
     // The most recently built batch of entries. It is cached because all up-to-date peers are sent the same batch.
     private List<LogEntry> cachedBatch = List.of();
@@ -47,13 +47,13 @@ final class LogReplicator {
             RaftCoreConfig config,
             RaftLogView log,
             RaftOutbox outbox,
-            MissingDataTracker missing,
+            MissingDataTracker missingDataTracker,
             AdaptiveElectionTimeout timeouts) {
         this.timeouts = timeouts;
         this.config = config;
         this.log = log;
         this.outbox = outbox;
-        this.missing = missing;
+        this.missingDataTracker = missingDataTracker;
     }
 
     /**
@@ -68,7 +68,7 @@ final class LogReplicator {
             if (member.id().equals(config.self())) {
                 continue;
             }
-            int position = peerIndexOf(member.id());
+            int position = positionInPeerArray(member.id());
             PeerProgress peer = position >= 0 ? peers[position] : newPeer(member.id(), sessions, nowNanos);
             peer.voter = membership.voter(member.id()).isPresent();
             peer.priority = member.priority();
@@ -93,7 +93,7 @@ final class LogReplicator {
             voters += peer.voter ? 1 : 0;
         }
         quorum = new QuorumIndexCalculator(Math.max(1, voters));
-        sendDue = true;
+        appendSendScheduled = true;
     }
 
     private PeerProgress newPeer(ReplicaId id, Map<ReplicaId, Long> sessions, long nowNanos) {
@@ -107,7 +107,7 @@ final class LogReplicator {
     }
 
     /** Sets when replication to removed peers stops. Called when their removal is committed. */
-    void setRemovalDeadline(long untilNanos) {
+    void setRemovedPeerReplicationDeadline(long untilNanos) {
         for (PeerProgress peer : peers) {
             if (peer.removed && peer.removalDeadlineNanos == Long.MAX_VALUE) {
                 peer.removalDeadlineNanos = untilNanos;
@@ -129,7 +129,7 @@ final class LogReplicator {
     }
 
     /** Returns the peer's position in {@link #peers()}, or -1 if the ID is not a peer. */
-    int peerIndexOf(ReplicaId id) {
+    int positionInPeerArray(ReplicaId id) {
         for (int i = 0; i < peers.length; i++) {
             if (peers[i].id.equals(id)) {
                 return i;
@@ -144,19 +144,19 @@ final class LogReplicator {
         for (PeerProgress peer : peers) {
             peer.startTerm(log.lastIndex() + 1, nowNanos);
         }
-        sendDue = true;
+        appendSendScheduled = true;
     }
 
     void onStreamOpened(PeerProgress peer, long session, long nowNanos) {
         peer.streamSessionId = session;
         peer.streamOpen = true;
         peer.matchConfirmed = false;
-        peer.readFailed = false;
+        peer.diskReadFailed = false;
         // Resume after the last acknowledged entry. Requests in flight on the old stream may be lost, but acknowledged
         // entries are durable on the peer (R27).
         long next = peer.matchIndex > 0 ? peer.matchIndex + 1 : Math.min(peer.nextIndex, log.lastIndex() + 1);
         peer.becomeProbe(next, nowNanos);
-        sendDue = true;
+        appendSendScheduled = true;
     }
 
     void onStreamBroken(PeerProgress peer, long nowNanos) {
@@ -165,12 +165,12 @@ final class LogReplicator {
     }
 
     /** Schedules {@link #sendAppends}, because there are new entries or a peer can take more requests. */
-    void scheduleSend() {
-        sendDue = true;
+    void scheduleAppendSend() {
+        appendSendScheduled = true;
     }
 
-    boolean sendDue() {
-        return sendDue;
+    boolean appendSendScheduled() {
+        return appendSendScheduled;
     }
 
     private void recordResponse(PeerProgress peer, long nowNanos) {
@@ -188,7 +188,7 @@ final class LogReplicator {
             return;
         }
         peer.lastProgressNanos = nowNanos;
-        sendDue = true;
+        appendSendScheduled = true;
         if (m.rejected()) {
             onAppendRejected(peer, m, nowNanos);
         } else {
@@ -257,19 +257,19 @@ final class LogReplicator {
     /** Retries unanswered appends, because the transport may lose messages. Called once per heartbeat interval. */
     void retryAppends(long nowNanos) {
         for (PeerProgress peer : peers) {
-            if (peer.readFailed && nowNanos - peer.readRetryNanos >= 0) {
-                peer.readFailed = false;
-                sendDue = true;
+            if (peer.diskReadFailed && nowNanos - peer.diskReadRetryAtNanos >= 0) {
+                peer.diskReadFailed = false;
+                appendSendScheduled = true;
             }
             boolean silent = nowNanos - peer.lastProgressNanos >= config.heartbeatNanos();
             if (peer.streamOpen && silent) {
                 if (peer.state == ReplicationState.PROBE && peer.probeSent) {
                     peer.probeSent = false;
                     peer.emptyAppendDue = true;
-                    sendDue = true;
+                    appendSendScheduled = true;
                 } else if (peer.state == ReplicationState.REPLICATE && !peer.inflight.isEmpty()) {
                     peer.emptyAppendDue = true;
-                    sendDue = true;
+                    appendSendScheduled = true;
                 } else if (peer.state == ReplicationState.SNAPSHOT
                         && nowNanos - peer.lastProgressNanos >= config.electionMaxNanos()) {
                     // A peer that is waiting for a snapshot may not need one, because it may have more entries than it
@@ -277,7 +277,7 @@ final class LogReplicator {
                     peer.nextIndex = log.firstIndex();
                     peer.emptyAppendDue = true;
                     peer.snapshotOfferDue = true;
-                    sendDue = true;
+                    appendSendScheduled = true;
                 }
             }
         }
@@ -285,9 +285,9 @@ final class LogReplicator {
 
     /** Builds the append requests for all peers. Called at the end of an event loop iteration. */
     void sendAppends(long term, long commitIndex, long nowNanos) {
-        sendDue = false;
+        appendSendScheduled = false;
         for (PeerProgress peer : peers) {
-            if (peer.streamOpen && !peer.readFailed) {
+            if (peer.streamOpen && !peer.diskReadFailed) {
                 sendAppends(peer, term, commitIndex, nowNanos);
             }
         }
@@ -299,7 +299,7 @@ final class LogReplicator {
         if (peer.snapshotOfferDue) {
             peer.snapshotOfferDue = false;
             long prev = log.firstIndex() - 1;
-            outbox.now(peer.id, new SnapshotOffer(term, prev, log.termAt(prev)));
+            outbox.sendImmediately(peer.id, new SnapshotOffer(term, prev, log.termAt(prev)));
         }
         if (peer.emptyAppendDue) {
             peer.emptyAppendDue = false;
@@ -333,10 +333,10 @@ final class LogReplicator {
 
     private boolean canSend(PeerProgress peer) {
         return switch (peer.state) {
-            case PROBE -> !peer.probeSent && peer.diskReadIndex == 0;
+            case PROBE -> !peer.probeSent && peer.pendingDiskReadStartIndex == 0;
             case REPLICATE ->
                 peer.nextIndex <= log.lastIndex()
-                        && peer.diskReadIndex == 0
+                        && peer.pendingDiskReadStartIndex == 0
                         && peer.inflight.hasCapacity(config.inflightBytesMax());
             case SNAPSHOT -> false;
         };
@@ -349,7 +349,7 @@ final class LogReplicator {
     }
 
     private void readFromDisk(PeerProgress peer) {
-        peer.diskReadIndex = peer.nextIndex;
+        peer.pendingDiskReadStartIndex = peer.nextIndex;
         logReads.add(new LogRead(peer.id, peer.streamSessionId, peer.nextIndex, config.batchBytesMax()));
     }
 
@@ -359,17 +359,17 @@ final class LogReplicator {
      */
     void onLogRead(
             PeerProgress peer, long session, List<LogEntry> entries, long term, long commitIndex, long nowNanos) {
-        long from = peer.diskReadIndex;
+        long from = peer.pendingDiskReadStartIndex;
         if (from == 0 || session != peer.streamSessionId || !peer.streamOpen) {
             return;
         }
-        peer.diskReadIndex = 0;
-        sendDue = true;
+        peer.pendingDiskReadStartIndex = 0;
+        appendSendScheduled = true;
         if (entries.isEmpty()) {
             // Never answered by an append without entries: the peer would take it for a match (R22).
             peer.becomeProbe(peer.nextIndex, nowNanos);
-            peer.readFailed = true;
-            peer.readRetryNanos = nowNanos + config.electionMaxNanos();
+            peer.diskReadFailed = true;
+            peer.diskReadRetryAtNanos = nowNanos + config.electionMaxNanos();
             return;
         }
         if (from != peer.nextIndex || from < log.firstIndex() || !matchesLog(entries, from)) {
@@ -409,7 +409,7 @@ final class LogReplicator {
 
     private void send(PeerProgress peer, long term, long commitIndex, long prev, List<LogEntry> entries) {
         boolean acknowledged = prev > 0 && prev <= peer.matchIndex;
-        outbox.now(
+        outbox.sendImmediately(
                 peer.id,
                 new AppendRequest(
                         term, prev, log.termAt(prev), commitIndex, peer.streamSessionId, entries, acknowledged));
@@ -429,7 +429,7 @@ final class LogReplicator {
 
     void sendHeartbeats(long term, long commitIndex, long readRound, DivergenceDetector divergence) {
         for (PeerProgress peer : peers) {
-            outbox.now(
+            outbox.sendImmediately(
                     peer.id,
                     new Heartbeat(
                             term,
@@ -446,7 +446,7 @@ final class LogReplicator {
      * index, unless it has removed itself from the membership (R52).
      */
     long majorityMatchIndex(long selfDurableIndex) {
-        long[] slots = quorum.inputBuffer();
+        long[] slots = quorum.voterValuesToFill();
         int count = 0;
         if (selfIsVoter) {
             slots[count++] = selfDurableIndex;
@@ -461,7 +461,7 @@ final class LogReplicator {
 
     /** Returns the newest round of ReadIndex heartbeats that a majority of the voters has acknowledged. */
     long majorityReadRound() {
-        long[] slots = quorum.inputBuffer();
+        long[] slots = quorum.voterValuesToFill();
         int count = 0;
         if (selfIsVoter) {
             slots[count++] = Long.MAX_VALUE;
@@ -499,7 +499,8 @@ final class LogReplicator {
      * that is getting a snapshot, because its log will lack the entries before the snapshot.
      */
     boolean isBackfilling(PeerProgress peer) {
-        return peer.state == ReplicationState.SNAPSHOT || missing.needsEntriesBelow(peer.logCompleteFromIndex);
+        return peer.state == ReplicationState.SNAPSHOT
+                || missingDataTracker.needsEntriesBelow(peer.logCompleteFromIndex);
     }
 
     boolean hasLogReadRequests() {
@@ -515,7 +516,7 @@ final class LogReplicator {
         return taken;
     }
 
-    List<PeerStatus> status(CatchUpTracker catchUp, long nowNanos) {
+    List<PeerStatus> peerStatuses(CatchUpTracker catchUp, long nowNanos) {
         List<PeerStatus> status = new ArrayList<>(peers.length);
         for (PeerProgress peer : peers) {
             status.add(new PeerStatus(

@@ -77,7 +77,7 @@ final class LostEntryElectionBounds {
     }
 
     /** Returns whether the log still has every entry that it ever had. */
-    boolean hasLostNothing(long commitIndex) {
+    boolean hasNoLostEntries(long commitIndex) {
         return !logEndForCampaign(commitIndex).isBehind(logEndForVoting());
     }
 
@@ -107,14 +107,14 @@ final class LostEntryElectionBounds {
      * just before the log's first index.
      */
     boolean isTermUnknown(long index) {
-        return missingData.isTermUnknown(index) || log.isUnknownPrevTerm(index);
+        return missingData.isTermUnknown(index) || log.isUnknownTermBeforeLogStart(index);
     }
 
     /**
      * Returns whether the corrupt or missing entry at this index could have had the given term. Terms never decrease
      * along the log, so the entry's term lies between the nearest known terms before and after it.
      */
-    boolean mayBeOfTerm(long index, long entryTerm) {
+    boolean lostEntryCouldHaveTerm(long index, long entryTerm) {
         long behind = missingData.nextIndexWithKnownTerm(index);
         return log.termAt(index) <= entryTerm && (behind > log.lastIndex() || entryTerm <= log.termAt(behind));
     }
@@ -144,7 +144,7 @@ final class LostEntryElectionBounds {
          * Returns the index at which the leader should retry a rejected append. If corrupt entries prevent matching the
          * request's {@code prevIndex}, the hint is lowered to before those entries.
          */
-        long retryIndex(long hint) {
+        long appendRetryIndex(long hint) {
             return prevTermUnknown ? Math.min(hint, firstIndex - 1) : hint;
         }
     }
@@ -186,7 +186,7 @@ final class LostEntryElectionBounds {
      * Remembers the log's current last term and index, so that later votes still take the entries up to there into
      * account. Must be called before corrupt or missing entries are discarded.
      */
-    void recordLogEnd() {
+    void rememberLogEndForVoting() {
         highestLogEnd = logEndForVoting();
     }
 
@@ -213,7 +213,7 @@ final class LostEntryElectionBounds {
      * replica rejects the append. The leader then discards this replica's earlier acknowledgements (R36), and retries
      * from a lower index. The log must be refilled up to the commit index in that retried append.
      */
-    void updateResendTarget(AppendRequest m, long term) {
+    void updateLastIndexLeaderMustResend(AppendRequest m, long term) {
         if (highestLogEnd.isUnknown() && highestLogEnd.term() == term && resendUpToIndex.isEmpty()) {
             if (m.session() != rejectedAppendSession || m.prevIndex() < rejectedAppendIndex) {
                 resendUpToIndex = OptionalLong.of(Math.max(m.prevIndex(), m.commitIndex()));
@@ -229,7 +229,7 @@ final class LostEntryElectionBounds {
         if (highestLogEnd.equals(LogEnd.NONE)) {
             return;
         }
-        if (isResendComplete(term)
+        if (hasLeaderResentLostEntries(term)
                 || (missingData.nextIndexWithUnknownTerm(commitIndex) == 0
                         && log.firstIndex() <= durability.durableIndex()
                         && !durableLogEnd().isBehind(highestLogEnd))) {
@@ -246,7 +246,7 @@ final class LostEntryElectionBounds {
      * acknowledged entries. The log counts as refilled once it is durable up to {@code resendUpToIndex}. Its last durable
      * entry must also be from the current term.
      */
-    private boolean isResendComplete(long term) {
+    private boolean hasLeaderResentLostEntries(long term) {
         return highestLogEnd.isUnknown()
                 && highestLogEnd.term() == term
                 && resendUpToIndex.isPresent()

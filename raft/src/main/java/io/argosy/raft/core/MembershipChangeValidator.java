@@ -100,7 +100,7 @@ final class MembershipChangeValidator {
         if (now.voter(id).isPresent()) {
             return deny(Reason.ALREADY_VOTER, "replica " + id + " is already a voter: no change is needed");
         }
-        int position = replicator.peerIndexOf(id);
+        int position = replicator.positionInPeerArray(id);
         if (now.learner(id).isEmpty() || position < 0) {
             return denyUnknownReplica(id, now);
         }
@@ -123,12 +123,12 @@ final class MembershipChangeValidator {
                     "replica " + id + " has entries up to " + peer.matchIndex + " of " + log.lastIndex()
                             + ": wait until it has caught up");
         }
-        return checkQuorum(now.withPromoted(id), nowNanos);
+        return checkQuorum(now.withLearnerPromoted(id), nowNanos);
     }
 
     private ValidationResult validateRemoval(ReplicaId id, Membership now, long nowNanos) {
         if (now.learner(id).isPresent()) {
-            return new ValidationResult.Allowed(now.without(id));
+            return new ValidationResult.Allowed(now.withoutMember(id));
         }
         if (now.voter(id).isEmpty()) {
             return denyUnknownReplica(id, now);
@@ -155,7 +155,7 @@ final class MembershipChangeValidator {
                         "replica " + peer.id + " has not reported the range of its log to this leader yet: try again");
             }
         }
-        return checkQuorum(now.without(id), nowNanos);
+        return checkQuorum(now.withoutMember(id), nowNanos);
     }
 
     private ValidationResult checkQuorum(Membership next, long nowNanos) {

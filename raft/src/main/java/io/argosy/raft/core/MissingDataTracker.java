@@ -129,7 +129,7 @@ final class MissingDataTracker {
         return false;
     }
 
-    boolean isIntact() {
+    boolean hasNoCorruptEntries() {
         return corruptRanges.isEmpty();
     }
 
@@ -143,7 +143,7 @@ final class MissingDataTracker {
         return lost == 0 ? verified : Math.min(verified, lost - 1);
     }
 
-    void setLogRange(long logCompleteFromIndex, long neededFromIndex) {
+    void setAvailableAndNeededLogStart(long logCompleteFromIndex, long neededFromIndex) {
         this.logCompleteFromIndex = logCompleteFromIndex;
         firstNeededIndex = Math.max(1, neededFromIndex);
     }

@@ -13,7 +13,7 @@ final class PauseAwareClock {
     private final long tickNanos;
 
     private long lastSeenNanos;
-    private long skippedNanos;
+    private long totalPausedNanos;
 
     PauseAwareClock(long pauseThresholdNanos, long tickNanos, long nowNanos) {
         this.pauseThresholdNanos = pauseThresholdNanos;
@@ -27,9 +27,9 @@ final class PauseAwareClock {
         if (passedNanos > 0) {
             lastSeenNanos = nowNanos;
             if (passedNanos > pauseThresholdNanos) {
-                skippedNanos += passedNanos - tickNanos;
+                totalPausedNanos += passedNanos - tickNanos;
             }
         }
-        return lastSeenNanos - skippedNanos;
+        return lastSeenNanos - totalPausedNanos;
     }
 }

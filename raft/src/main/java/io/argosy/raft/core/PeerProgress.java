@@ -58,14 +58,14 @@ final class PeerProgress {
     boolean snapshotOfferDue;
 
     /** The first index of the disk read in progress for this peer, or 0 if there is none. */
-    long diskReadIndex;
+    long pendingDiskReadStartIndex;
     /**
      * Whether the leader failed to read entries for this peer from its disk. The peer is then sent no entries until
-     * {@code readRetryNanos}, or until a new stream to it opens (R22).
+     * {@code diskReadRetryAtNanos}, or until a new stream to it opens (R22).
      */
-    boolean readFailed;
+    boolean diskReadFailed;
 
-    long readRetryNanos;
+    long diskReadRetryAtNanos;
 
     /** The time of the peer's last response, or the time at which this leader started tracking it. */
     long lastSeenNanos;
@@ -110,8 +110,8 @@ final class PeerProgress {
         diskSlow = false;
         appliedIndex = 0;
         logCompleteFromIndex = Long.MAX_VALUE;
-        readFailed = false;
-        diskReadIndex = 0;
+        diskReadFailed = false;
+        pendingDiskReadStartIndex = 0;
         becomeProbe(next, nowNanos);
     }
 
@@ -125,7 +125,7 @@ final class PeerProgress {
         inflight.clear();
         probeSent = false;
         emptyAppendDue = false;
-        diskReadIndex = 0;
+        pendingDiskReadStartIndex = 0;
         lastProgressNanos = nowNanos;
     }
 }

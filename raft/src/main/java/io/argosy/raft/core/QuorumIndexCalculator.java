@@ -16,11 +16,11 @@ final class QuorumIndexCalculator {
     }
 
     /** Returns the array that the caller fills with one value per voter, in any order. */
-    long[] inputBuffer() {
+    long[] voterValuesToFill() {
         return voterValues;
     }
 
-    /** Returns the highest value that a majority of the voters has reached, based on the values in {@link #inputBuffer()}. */
+    /** Returns the highest value that a majority of the voters has reached, based on the values in {@link #voterValuesToFill()}. */
     long quorumValue() {
         Arrays.sort(voterValues);
         return voterValues[voterValues.length - majority()];

@@ -56,8 +56,8 @@ public final class RaftCore {
     private final RaftLogView log;
     private final DurabilityTracker durability;
     private final RaftOutbox outbox = new RaftOutbox();
-    private final ReadIndexQueue reads = new ReadIndexQueue();
-    private final MissingDataTracker missing = new MissingDataTracker();
+    private final ReadIndexQueue readIndexQueue = new ReadIndexQueue();
+    private final MissingDataTracker missingDataTracker = new MissingDataTracker();
     private final LostEntryElectionBounds electionBounds;
     private final TreeMap<ReplicaId, Long> streamSessionsByPeer = new TreeMap<>();
     private final LogReplicator replicator;
@@ -116,10 +116,10 @@ public final class RaftCore {
     /** This candidate's vote request, and the time at which it is resent to the voters that have not responded. */
     private Optional<VoteRequest> voteRequest = Optional.empty();
 
-    private long voteRetryNanos;
+    private long voteRequestRetryAtNanos;
 
     // Leader state.
-    private long termFirstIndex;
+    private long firstIndexOfLeaderTerm;
     private long heartbeatDueNanos;
     private boolean heartbeatDue;
     private Optional<LeadershipTransfer> transfer = Optional.empty();
@@ -149,7 +149,7 @@ public final class RaftCore {
         this.durability = new DurabilityTracker(restored.hardState(), restored.lastIndex());
         this.term = restored.hardState().term();
         this.votedFor = restored.hardState().votedFor();
-        this.electionBounds = new LostEntryElectionBounds(log, durability, missing, restored.hardState());
+        this.electionBounds = new LostEntryElectionBounds(log, durability, missingDataTracker, restored.hardState());
         this.lastEmittedHardState = restored.hardState();
         this.commitIndex = restored.appliedIndex();
         this.lastApplied = restored.appliedIndex();
@@ -158,8 +158,8 @@ public final class RaftCore {
         this.lastRoleChange = new RoleChange(RaftRole.FOLLOWER, term, Optional.empty());
         this.disk = new DiskHealth(config);
         this.timeouts = new AdaptiveElectionTimeout(config, nowNanos);
-        this.replicator = new LogReplicator(config, log, outbox, missing, timeouts);
-        this.changeValidator = new MembershipChangeValidator(config, log, replicator, catchUp, missing);
+        this.replicator = new LogReplicator(config, log, outbox, missingDataTracker, timeouts);
+        this.changeValidator = new MembershipChangeValidator(config, log, replicator, catchUp, missingDataTracker);
         this.transferTargets = new TransferTargetSelector(config, log, replicator, disk);
         this.memberships = new MembershipHistory(restored.memberships());
         if (restored.appliedIndex() > restored.lastIndex()) {
@@ -181,7 +181,7 @@ public final class RaftCore {
         }
         configChanged = true;
         Membership membership = memberships.current().get().membership();
-        participatesInGroup = !membership.hasStoreMismatch(config.self(), config.storeUuid());
+        participatesInGroup = !membership.isMemberWithDifferentStoreUuid(config.self(), config.storeUuid());
         voter = participatesInGroup && membership.voter(config.self()).isPresent();
         priority = membership.member(config.self()).map(RaftMember::priority).orElse(RaftMember.PRIORITY_DEFAULT);
         votes = newVoteTally(membership);
@@ -209,7 +209,7 @@ public final class RaftCore {
         } else if (this.nowNanos - electionDeadlineNanos >= 0) {
             campaign();
         } else if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
-            retryVotes();
+            resendUnansweredVoteRequests();
         }
     }
 
@@ -236,11 +236,11 @@ public final class RaftCore {
         // Process messages from non-members too, because this log may not yet have the entry that added the sender
         // (Raft dissertation, 4.1). A removed replica still cannot force an election, because vote requests are
         // rejected while a leader is alive (R12).
-        int peer = replicator.peerIndexOf(from);
+        int peer = replicator.positionInPeerArray(from);
         if (message instanceof AppendRequest m) {
             onAppend(from, m);
         } else if (message instanceof AppendResponse m) {
-            if (peer >= 0 && isCurrentResponse(m.term())) {
+            if (peer >= 0 && checkResponseTermOrStepDown(m.term())) {
                 replicator.onAppendResponse(replicator.peers()[peer], m, this.nowNanos);
                 advanceCommit();
                 sendTimeoutNow();
@@ -248,7 +248,7 @@ public final class RaftCore {
         } else if (message instanceof Heartbeat m) {
             onHeartbeat(from, m);
         } else if (message instanceof HeartbeatResponse m) {
-            if (peer >= 0 && isCurrentResponse(m.term())) {
+            if (peer >= 0 && checkResponseTermOrStepDown(m.term())) {
                 replicator.onHeartbeatResponse(replicator.peers()[peer], m, this.nowNanos);
                 confirmReads();
             }
@@ -300,7 +300,7 @@ public final class RaftCore {
         }
         long index = log.lastIndex() + 1;
         log.append(LogEntry.of(index, term, type, payload, payloadCrc));
-        replicator.scheduleSend();
+        replicator.scheduleAppendSend();
         return new ProposalDecision.Accepted(index, term);
     }
 
@@ -312,7 +312,7 @@ public final class RaftCore {
      * @param context an identifier that is unique for each call
      */
     public void requestRead(long context) {
-        if (role != RaftRole.LEADER || !reads.add(context)) {
+        if (role != RaftRole.LEADER || !readIndexQueue.add(context)) {
             failedReads.add(context);
         }
     }
@@ -355,7 +355,7 @@ public final class RaftCore {
      */
     public void onPeerStreamOpened(ReplicaId peer, long session) {
         streamSessionsByPeer.put(peer, session);
-        int position = replicator.peerIndexOf(peer);
+        int position = replicator.positionInPeerArray(peer);
         if (position >= 0) {
             replicator.onStreamOpened(replicator.peers()[position], session, nowNanos);
         }
@@ -364,7 +364,7 @@ public final class RaftCore {
     /** Reports that the append stream to the peer broke. The peer gets only heartbeats until {@link #onPeerStreamOpened}. */
     public void onPeerUnreachable(ReplicaId peer) {
         streamSessionsByPeer.remove(peer);
-        int position = replicator.peerIndexOf(peer);
+        int position = replicator.positionInPeerArray(peer);
         if (position >= 0) {
             replicator.onStreamBroken(replicator.peers()[position], nowNanos);
         }
@@ -387,7 +387,7 @@ public final class RaftCore {
      * (R22).
      */
     public void onLogRead(ReplicaId peer, long session, List<LogEntry> entries) {
-        int position = replicator.peerIndexOf(peer);
+        int position = replicator.positionInPeerArray(peer);
         if (position >= 0 && role == RaftRole.LEADER) {
             replicator.onLogRead(replicator.peers()[position], session, entries, term, commitIndex, nowNanos);
         }
@@ -406,7 +406,7 @@ public final class RaftCore {
                 disk.isSlow() && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos());
         disk.updateLag(commitIndex, durability.durableIndex(), onlyThisSlow, this.nowNanos);
         boolean stalled = oldestPendingNanos > 10 * config.electionMinNanos();
-        if (stalled || (onlyThisSlow && disk.delaysSendsTooLong(this.nowNanos))) {
+        if (stalled || (onlyThisSlow && disk.hasLaggedBehindPeersTooLong(this.nowNanos))) {
             resign(RoleChangeReason.SLOW_DISK);
         }
     }
@@ -442,11 +442,11 @@ public final class RaftCore {
      * @param ranges the corrupt or missing ranges, in ascending order
      */
     public void onCorruption(List<LostEntryRange> ranges) {
-        if (missing.installingSnapshot()) {
+        if (missingDataTracker.installingSnapshot()) {
             return; // The log is being replaced. Remaining corruption is reported again.
         }
-        if (missing.updateCorruptRanges(ranges, durability.durableIndex())) {
-            electable(missing.isIntact());
+        if (missingDataTracker.updateCorruptRanges(ranges, durability.durableIndex())) {
+            electable(missingDataTracker.hasNoCorruptEntries());
             if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // It campaigned with a log that it no longer has.
             }
@@ -460,8 +460,8 @@ public final class RaftCore {
      * @param completeFrom the index from which the local log has no trimmed or corrupt entries
      * @param neededFrom the lowest index that the state machine needs; a leader also compares its peers' logs with it
      */
-    public void setLogRange(long completeFrom, long neededFrom) {
-        missing.setLogRange(completeFrom, neededFrom);
+    public void setAvailableAndNeededLogStart(long completeFrom, long neededFrom) {
+        missingDataTracker.setAvailableAndNeededLogStart(completeFrom, neededFrom);
     }
 
     /**
@@ -472,7 +472,7 @@ public final class RaftCore {
      * @param upToIndex the lowest log index that the snapshot must cover
      */
     public void requestSnapshot(long upToIndex) {
-        missing.requestSnapshot(upToIndex);
+        missingDataTracker.requestSnapshot(upToIndex);
         resign(RoleChangeReason.CORRUPT_DATA);
     }
 
@@ -506,14 +506,14 @@ public final class RaftCore {
         boolean hasEntry = index <= commitIndex
                 || (index >= log.firstIndex() - 1
                         && index <= log.lastIndex()
-                        && !missing.isTermUnknown(index)
+                        && !missingDataTracker.isTermUnknown(index)
                         && log.termAt(index) == snapshotTerm);
-        boolean useful = !hasEntry || (missing.isSnapshotSufficient(index) && index >= log.firstIndex() - 1);
+        boolean useful = !hasEntry || (missingDataTracker.isSnapshotSufficient(index) && index >= log.firstIndex() - 1);
         if (!useful
                 || index < lastApplied
                 || role != RaftRole.FOLLOWER
                 || snapshotTerm > term
-                || missing.installingSnapshot()) {
+                || missingDataTracker.installingSnapshot()) {
             return SnapshotAction.NO;
         }
         if (!termIsDurable()) {
@@ -523,22 +523,22 @@ public final class RaftCore {
             return SnapshotAction.NO; // The state machine must not get ahead of the durable log (R41).
         }
         if (!hasEntry && electionBounds.mayHaveAckedAfter(index, snapshotTerm)) {
-            electionBounds.recordLogEnd();
+            electionBounds.rememberLogEndForVoting();
             if (durability.durableHardState().highestLogEnd().isBehind(electionBounds.highestLogEnd())) {
                 return SnapshotAction.NOT_YET;
             }
         }
-        missing.setInstallingSnapshot(true);
+        missingDataTracker.setInstallingSnapshot(true);
         return hasEntry ? SnapshotAction.STATE_ONLY : SnapshotAction.STATE_AND_LOG;
     }
 
     /** Reports that a snapshot has durably replaced the state machine's state, while the log was kept unchanged. */
-    public void onStateInstalled(long index) {
-        if (!missing.installingSnapshot() || index > log.lastIndex()) {
+    public void onSnapshotInstalledKeepingLog(long index) {
+        if (!missingDataTracker.installingSnapshot() || index > log.lastIndex()) {
             throw new InvariantViolation(
                     "installed a state of index " + index + " over a log up to " + log.lastIndex());
         }
-        missing.onSnapshotInstalled();
+        missingDataTracker.onSnapshotInstalled();
         commitIndex = Math.max(commitIndex, index);
         lastApplied = index;
         lastEmittedApplyIndex = Math.max(lastEmittedApplyIndex, index);
@@ -550,11 +550,11 @@ public final class RaftCore {
      * starts after the snapshot's index.
      */
     public void onSnapshotInstalled(long index, long snapshotTerm, Optional<IndexedMembership> config) {
-        if (!missing.installingSnapshot() || index <= commitIndex) {
+        if (!missingDataTracker.installingSnapshot() || index <= commitIndex) {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
         }
-        missing.onSnapshotInstalled();
-        missing.updateCorruptRanges(List.of(), index);
+        missingDataTracker.onSnapshotInstalled();
+        missingDataTracker.updateCorruptRanges(List.of(), index);
         electable = true;
         log.resetAfter(index, snapshotTerm);
         lastIndexMatchingLeader = Math.min(lastIndexMatchingLeader, index);
@@ -567,7 +567,7 @@ public final class RaftCore {
     }
 
     public boolean isInstallingSnapshot() {
-        return missing.installingSnapshot();
+        return missingDataTracker.installingSnapshot();
     }
 
     /** Reports that entries fetched from a peer were added before the start of the log. */
@@ -581,7 +581,7 @@ public final class RaftCore {
      * reporting the repair to {@link #onCorruption}, after which this replica may become the leader.
      */
     public void onLogRepaired(List<TermStart> terms, List<IndexedMembership> memberships) {
-        if (missing.installingSnapshot()) {
+        if (missingDataTracker.installingSnapshot()) {
             return; // A snapshot may already have replaced the log on disk.
         }
         long upTo = Math.min(commitIndex, durability.durableIndex());
@@ -598,7 +598,7 @@ public final class RaftCore {
 
     /** Returns whether the log has no known corrupt entries. */
     public boolean isLogIntact() {
-        return missing.isIntact();
+        return missingDataTracker.hasNoCorruptEntries();
     }
 
     /** Reports that all entries below the index were trimmed. */
@@ -613,7 +613,7 @@ public final class RaftCore {
      * Reports that this replica has joined a Raft group, and has durably stored the group's initial membership as log
      * entry 1. A replica that is not in the initial membership then waits for the entry that adds it.
      */
-    public void onJoined(Membership membership, long nowNanos) {
+    public void onJoinedGroup(Membership membership, long nowNanos) {
         updateCurrentTime(nowNanos);
         if (memberships.current().isPresent()) {
             throw new InvariantViolation("adopted twice");
@@ -636,7 +636,7 @@ public final class RaftCore {
         }
         pendingRoleChangeReasons.add(reason);
         for (PeerProgress peer : replicator.peers()) {
-            outbox.now(peer.id, new LeaderResigned(term));
+            outbox.sendImmediately(peer.id, new LeaderResigned(term));
         }
         stepDown();
         electionDeadlineNanos = nowNanos + config.electionMaxNanos() + randomElectionNanos();
@@ -647,7 +647,7 @@ public final class RaftCore {
      * change that would risk safety (R49, R50), the quorum, or the last copy of an entry.
      */
     public RaftAdminDecision changeMembership(MembershipChange change, long nowNanos) {
-        RaftAdminDecision judged = validate(change, nowNanos);
+        RaftAdminDecision judged = validateMembershipChange(change, nowNanos);
         if (!(judged instanceof RaftAdminDecision.Allowed allowed)) {
             return judged;
         }
@@ -664,12 +664,12 @@ public final class RaftCore {
      * {@link RaftAdminDecision.Allowed} on success. When validating its own removal, the leader does not count itself
      * toward the quorum.
      */
-    public RaftAdminDecision validate(MembershipChange change, long nowNanos) {
+    public RaftAdminDecision validateMembershipChange(MembershipChange change, long nowNanos) {
         updateCurrentTime(nowNanos);
         if (role != RaftRole.LEADER) {
             return new RaftAdminDecision.NotLeader(leader);
         }
-        if (commitIndex < termFirstIndex) {
+        if (commitIndex < firstIndexOfLeaderTerm) {
             return rejected(Reason.TERM_NOT_OPEN, "the leader has not committed anything in its term yet: try again");
         }
         if (memberships.currentIndex() > commitIndex) {
@@ -718,7 +718,7 @@ public final class RaftCore {
             return rejected(
                     Reason.ALREADY_LEADER, "replica " + target.get() + " is already the leader: no change is needed");
         }
-        int position = replicator.peerIndexOf(target.get());
+        int position = replicator.positionInPeerArray(target.get());
         if (position < 0) {
             return rejected(
                     Reason.UNKNOWN_REPLICA,
@@ -749,7 +749,8 @@ public final class RaftCore {
                 || configChanged
                 || replicator.hasLogReadRequests()
                 || snapshotSource.isPresent()
-                || (role == RaftRole.LEADER && (heartbeatDue || replicator.sendDue() || canBeginReads()));
+                || (role == RaftRole.LEADER
+                        && (heartbeatDue || replicator.appendSendScheduled() || canStartReadIndexRound()));
     }
 
     /**
@@ -758,16 +759,16 @@ public final class RaftCore {
      */
     public RaftOutput takeEffects() {
         if (role == RaftRole.LEADER) {
-            if (canBeginReads()) {
-                reads.startRound(commitIndex);
+            if (canStartReadIndexRound()) {
+                readIndexQueue.startRound(commitIndex);
                 heartbeatDue = true;
                 confirmReads();
             }
             if (heartbeatDue) {
                 heartbeatDue = false;
-                replicator.sendHeartbeats(term, commitIndex, reads.lastRound(), divergence);
+                replicator.sendHeartbeats(term, commitIndex, readIndexQueue.lastRound(), divergence);
             }
-            if (replicator.sendDue()) {
+            if (replicator.appendSendScheduled()) {
                 replicator.sendAppends(term, commitIndex, nowNanos);
             }
             if (removalCommitted) {
@@ -822,11 +823,12 @@ public final class RaftCore {
                 + log.firstIndex()
                 + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.firstCachedIndex()
                 + " durableIndex=" + durability.durableIndex() + " commitIndex=" + commitIndex + " handedApplyIndex="
-                + lastEmittedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
+                + lastEmittedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + firstIndexOfLeaderTerm
                 + " electable=" + electable + " reached=" + electionBounds.highestLogEnd() + " lost="
-                + missing.corruptRanges()
+                + missingDataTracker.corruptRanges()
                 + " diskSlow="
-                + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + missing.installingSnapshot()
+                + disk.isSlow() + " diskFull=" + disk.isFull() + " installing="
+                + missingDataTracker.installingSnapshot()
                 + " transfer=" + transferTarget() + " membership=" + memberships.current();
     }
 
@@ -848,7 +850,7 @@ public final class RaftCore {
             lastEmittedHardState = new HardState(term, votedFor, electionBounds.highestLogEnd());
             changed = Optional.of(lastEmittedHardState);
         }
-        OptionalLong truncateFrom = log.takeTruncation();
+        OptionalLong truncateFrom = log.takePendingTruncationIndex();
         List<LogEntry> entries = log.takeEntriesToPersist();
         long sequence = durability.recordWrite(lastEmittedHardState, log.lastIndex());
         long prevTerm = truncateFrom.isPresent() ? log.termAt(truncateFrom.getAsLong() - 1) : 0;
@@ -864,7 +866,7 @@ public final class RaftCore {
 
     /** Returns the index up to which entries may be applied. The state must never be ahead of the durable log (R41). */
     private long highestApplicableIndex() {
-        if (missing.needsSnapshot()) {
+        if (missingDataTracker.needsSnapshot()) {
             return lastEmittedApplyIndex;
         }
         return Math.max(lastEmittedApplyIndex, Math.min(commitIndex, durability.durableIndex()));
@@ -939,7 +941,7 @@ public final class RaftCore {
 
     /** Returns the replication status of the peers. The values are stale unless this replica is the leader. */
     public List<RaftStatus.PeerStatus> peers() {
-        return replicator.status(catchUp, nowNanos);
+        return replicator.peerStatuses(catchUp, nowNanos);
     }
 
     /** Returns the membership in effect, committed or not, or empty while this replica belongs to no group. */
@@ -974,7 +976,7 @@ public final class RaftCore {
             startElection(false);
             return;
         }
-        boolean backfilling = missing.shouldDeferCampaign(nowNanos, 2 * config.electionMaxNanos());
+        boolean backfilling = missingDataTracker.shouldDeferCampaign(nowNanos, 2 * config.electionMaxNanos());
         LogEnd end = electionBounds.logEndForCampaign(commitIndex);
         requestVotes(
                 new VoteRequest(term + 1, end.index(), end.term(), true, false, usesFastElectionRetry(), backfilling));
@@ -986,12 +988,12 @@ public final class RaftCore {
      */
     private void requestVotes(VoteRequest request) {
         voteRequest = Optional.of(request);
-        voteRetryNanos = nowNanos + config.heartbeatNanos();
+        voteRequestRetryAtNanos = nowNanos + config.heartbeatNanos();
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && request.preVote()) {
-                outbox.now(peer.id, request);
+                outbox.sendImmediately(peer.id, request);
             } else if (peer.voter) {
-                outbox.afterDurable(peer.id, request);
+                outbox.sendWhenDurable(peer.id, request);
             }
         }
     }
@@ -1000,21 +1002,21 @@ public final class RaftCore {
      * Resends the vote request to the voters that have not responded. On a lossy network, a candidate that needs every
      * remaining voter would rarely win with one request per campaign (Raft paper, 5.5).
      */
-    private void retryVotes() {
+    private void resendUnansweredVoteRequests() {
         if (voteRequest.isEmpty()
-                || nowNanos - voteRetryNanos < 0
+                || nowNanos - voteRequestRetryAtNanos < 0
                 || !mayCampaign()
                 || (role == RaftRole.CANDIDATE && !termIsDurable())) {
             return;
         }
-        voteRetryNanos = nowNanos + config.heartbeatNanos();
+        voteRequestRetryAtNanos = nowNanos + config.heartbeatNanos();
         if (role == RaftRole.CANDIDATE && votes.noVoterHasMoreEntries()) {
             requestLostEntryDiscard();
             return;
         }
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && votes.awaitsResponseFrom(peer.id)) {
-                outbox.now(peer.id, voteRequest.get());
+                outbox.sendImmediately(peer.id, voteRequest.get());
             }
         }
     }
@@ -1034,8 +1036,13 @@ public final class RaftCore {
     }
 
     private boolean mayCampaign() {
-        boolean hasLog = electable || (!missing.isIntact() && missing.firstLostIndexAfter(0) > commitIndex);
-        boolean fit = hasLog && !disk.isSlow() && !missing.installingSnapshot() && !missing.needsSnapshot();
+        boolean hasLog = electable
+                || (!missingDataTracker.hasNoCorruptEntries()
+                        && missingDataTracker.firstLostIndexAfter(0) > commitIndex);
+        boolean fit = hasLog
+                && !disk.isSlow()
+                && !missingDataTracker.installingSnapshot()
+                && !missingDataTracker.needsSnapshot();
         return participatesInGroup && fit && (voter || wasVoterBeforePendingChange());
     }
 
@@ -1045,7 +1052,7 @@ public final class RaftCore {
      * committed too (R21).
      */
     private boolean hasTermConflictAt(long prev, long prevTerm) {
-        return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownPrevTerm(prev);
+        return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownTermBeforeLogStart(prev);
     }
 
     /**
@@ -1069,8 +1076,8 @@ public final class RaftCore {
      * not vote for any candidate that lacks such entries, and that includes itself.
      */
     private void voteForSelf() {
-        if (electionBounds.hasLostNothing(commitIndex)) {
-            votes.grant(config.self());
+        if (electionBounds.hasNoLostEntries(commitIndex)) {
+            votes.recordGrantedVote(config.self());
         } else if (electionBounds.mayHaveTornEntriesAfter(electionBounds.logEndForCampaign(commitIndex), commitIndex)) {
             votes.recordVoterWithLostEntries(config.self());
         }
@@ -1087,10 +1094,10 @@ public final class RaftCore {
         VoteRequest request = new VoteRequest(term, end.index(), end.term(), false, false, false, false, true);
         for (PeerProgress peer : replicator.peers()) {
             if (votes.hasLostEntries(peer.id)) {
-                outbox.now(peer.id, request);
+                outbox.sendImmediately(peer.id, request);
             }
         }
-        votes.grant(config.self());
+        votes.recordGrantedVote(config.self());
     }
 
     /**
@@ -1098,7 +1105,7 @@ public final class RaftCore {
      * becomes the leader.
      */
     private void discardLostEntries() {
-        long lost = missing.firstLostIndexAfter(commitIndex);
+        long lost = missingDataTracker.firstLostIndexAfter(commitIndex);
         if (lost == 0) {
             return;
         }
@@ -1113,7 +1120,7 @@ public final class RaftCore {
         log.truncateFrom(index);
         lastIndexMatchingLeader = Math.min(lastIndexMatchingLeader, index - 1);
         durability.onTruncated(index);
-        electable |= missing.truncateFrom(index);
+        electable |= missingDataTracker.truncateFrom(index);
         if (memberships.truncateFrom(membershipsFrom)) {
             reconfigure();
         }
@@ -1152,7 +1159,7 @@ public final class RaftCore {
             rejectVote(from, m, VoteRejection.LEADER_ALIVE);
         } else if (m.preVote()) {
             if (candidateLogIsBehind(m)) {
-                rejectVote(from, m, logBehindRejection(m));
+                rejectVote(from, m, voteRejectionForStaleLog(m));
                 campaignInsteadOfCandidate(m);
             } else if (m.backfilling() && isBetterLeaderThan(m)) {
                 rejectVote(from, m, VoteRejection.CANDIDATE_HOLLOW);
@@ -1160,11 +1167,11 @@ public final class RaftCore {
                     campaign();
                 }
             } else {
-                outbox.now(from, new VoteResponse(m.term(), true, true, VoteRejection.NONE));
+                outbox.sendImmediately(from, new VoteResponse(m.term(), true, true, VoteRejection.NONE));
                 deferCampaignAfterPreVote(from, m);
             }
         } else {
-            onRealVoteRequest(from, m);
+            onNonPreVoteRequest(from, m);
         }
     }
 
@@ -1174,13 +1181,13 @@ public final class RaftCore {
      */
     private boolean isBetterLeaderThan(VoteRequest m) {
         return mayCampaign()
-                && electionBounds.hasLostNothing(commitIndex)
-                && !missing.isBackfilling()
+                && electionBounds.hasNoLostEntries(commitIndex)
+                && !missingDataTracker.isBackfilling()
                 && log.lastTerm() == m.lastTerm()
                 && log.lastIndex() == m.lastIndex();
     }
 
-    private void onRealVoteRequest(ReplicaId from, VoteRequest m) {
+    private void onNonPreVoteRequest(ReplicaId from, VoteRequest m) {
         if (m.term() > term) {
             becomeFollower(m.term(), Optional.empty()); // Adopted even if the vote is refused below (R8).
         }
@@ -1190,7 +1197,7 @@ public final class RaftCore {
             rejectVote(from, m, VoteRejection.ALREADY_VOTED);
         } else if (candidateLogIsBehind(m)
                 && !(m.discardsLostEntries() && electionBounds.mayHaveTornEntriesAfter(m.logEnd(), commitIndex))) {
-            rejectVote(from, m, logBehindRejection(m));
+            rejectVote(from, m, voteRejectionForStaleLog(m));
         } else {
             votedFor = Optional.of(from);
             resetElectionTimer();
@@ -1218,7 +1225,7 @@ public final class RaftCore {
         return m.logEnd().isBehind(electionBounds.logEndForVoting());
     }
 
-    private VoteRejection logBehindRejection(VoteRequest m) {
+    private VoteRejection voteRejectionForStaleLog(VoteRequest m) {
         return electionBounds.mayHaveTornEntriesAfter(m.logEnd(), commitIndex)
                 ? VoteRejection.LOST_MORE
                 : VoteRejection.LOG_BEHIND;
@@ -1256,12 +1263,12 @@ public final class RaftCore {
             return;
         }
         if (m.preVote() && role == RaftRole.PRE_CANDIDATE && m.term() == term + 1) {
-            votes.grant(from);
+            votes.recordGrantedVote(from);
             if (votes.hasWon() || votes.noVoterHasMoreEntries()) {
                 startElection(false);
             }
         } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
-            votes.grant(from);
+            votes.recordGrantedVote(from);
             becomeLeaderIfElected();
         }
     }
@@ -1296,8 +1303,8 @@ public final class RaftCore {
         replicator.startTerm(nowNanos);
         catchUp.start(log.lastIndex(), nowNanos);
         // Entries of older terms commit only together with an entry of this term, so append a no-op now (R14, R15).
-        termFirstIndex = log.lastIndex() + 1;
-        log.append(LogEntry.of(termFirstIndex, term, EntryType.NOOP, ByteBuffer.allocate(0)));
+        firstIndexOfLeaderTerm = log.lastIndex() + 1;
+        log.append(LogEntry.of(firstIndexOfLeaderTerm, term, EntryType.NOOP, ByteBuffer.allocate(0)));
         heartbeatDue = true;
         heartbeatDueNanos = nowNanos + config.heartbeatNanos();
         nextPreferredLeaderCheckNanos = nowNanos + 2 * config.electionMaxNanos();
@@ -1317,7 +1324,7 @@ public final class RaftCore {
         fastElectionRetryEndNanos = nowNanos + config.electionMinNanos();
         int rank = 0;
         for (PeerProgress peer : replicator.peers()) {
-            if (peer.voter && (disk.isFull() || campaignsBefore(peer)) && !peer.id.equals(lost)) {
+            if (peer.voter && (disk.isFull() || peerHasElectionPrecedence(peer)) && !peer.id.equals(lost)) {
                 rank++;
             }
         }
@@ -1328,7 +1335,7 @@ public final class RaftCore {
         }
     }
 
-    private boolean campaignsBefore(PeerProgress peer) {
+    private boolean peerHasElectionPrecedence(PeerProgress peer) {
         return peer.priority > priority || (peer.priority == priority && peer.id.compareTo(config.self()) < 0);
     }
 
@@ -1362,11 +1369,11 @@ public final class RaftCore {
         if (!usesFastElectionRetry()) {
             return;
         }
-        int position = replicator.peerIndexOf(candidate);
+        int position = replicator.positionInPeerArray(candidate);
         if (role == RaftRole.PRE_CANDIDATE
                 && m.leaderLost()
                 && position >= 0
-                && campaignsBefore(replicator.peers()[position])) {
+                && peerHasElectionPrecedence(replicator.peers()[position])) {
             role = RaftRole.FOLLOWER;
         }
         if (role == RaftRole.FOLLOWER) {
@@ -1390,7 +1397,7 @@ public final class RaftCore {
                 && role == RaftRole.FOLLOWER
                 && isLeader(from)
                 && mayCampaign()
-                && electionBounds.hasLostNothing(commitIndex)) {
+                && electionBounds.hasNoLostEntries(commitIndex)) {
             pendingRoleChangeReasons.add(RoleChangeReason.TRANSFER_TARGET);
             startElection(true);
         }
@@ -1404,7 +1411,7 @@ public final class RaftCore {
             return;
         }
         onLeaderMessage(from, m.term());
-        if (missing.installingSnapshot()) {
+        if (missingDataTracker.installingSnapshot()) {
             return;
         }
         LostTermGap gap =
@@ -1415,8 +1422,8 @@ public final class RaftCore {
             rejectVote(from, m, gap);
             return;
         }
-        requireCommittedMatch(from, m.prevIndex(), m.prevTerm());
-        electionBounds.updateResendTarget(m, term);
+        requirePrevTermMatchesIfCommitted(from, m.prevIndex(), m.prevTerm());
+        electionBounds.updateLastIndexLeaderMustResend(m, term);
         appendMissingEntries(from, m, gap.overwrittenByLeader());
         long verified = m.prevIndex() + m.entries().size();
         acknowledgeAppend(from, m, verified);
@@ -1439,14 +1446,14 @@ public final class RaftCore {
         // Search backward for the last index at which both logs may match. The result need not be lower than the commit
         // index, because committed entries always match.
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
-        hint = Math.max(gap.retryIndex(hint), Math.min(commitIndex, prev - 1));
-        long hintTerm = log.isUnknownPrevTerm(hint) ? m.term() : log.termAt(hint);
+        hint = Math.max(gap.appendRetryIndex(hint), Math.min(commitIndex, prev - 1));
+        long hintTerm = log.isUnknownTermBeforeLogStart(hint) ? m.term() : log.termAt(hint);
         electionBounds.recordAppendRejection(m.session(), prev);
         AppendResponse rejection =
                 new AppendResponse(term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.isSlowOrFull());
         if (m.prevEntryAcknowledged()) {
             recordLostEntry(from, new LogEnd(m.prevTerm(), prev));
-            outbox.afterDurable(from, rejection);
+            outbox.sendWhenDurable(from, rejection);
         } else {
             sendWhenTermIsDurable(from, rejection);
         }
@@ -1457,13 +1464,13 @@ public final class RaftCore {
         // Also acknowledge all committed entries, which always match the leader's log. After this replica has installed
         // a snapshot, this saves the leader from searching for the matching index entry by entry.
         long same = Math.max(verified, Math.min(commitIndex, durability.durableIndex()));
-        long claimed = missing.ackableIndex(same, commitIndex);
+        long claimed = missingDataTracker.ackableIndex(same, commitIndex);
         AppendResponse response =
                 new AppendResponse(term, m.session(), false, claimed, 0, 0, lastApplied, disk.isSlowOrFull());
         if (durability.durableIndex() >= claimed) {
             sendWhenTermIsDurable(from, response);
         } else {
-            outbox.afterDurable(from, response);
+            outbox.sendWhenDurable(from, response);
         }
     }
 
@@ -1501,15 +1508,15 @@ public final class RaftCore {
             if (index > log.lastIndex()) {
                 break;
             }
-            if (missing.isTermUnknown(index) && electionBounds.mayBeOfTerm(index, entry.term())) {
+            if (missingDataTracker.isTermUnknown(index) && electionBounds.lostEntryCouldHaveTerm(index, entry.term())) {
                 if (index <= commitIndex || !replacesUnknown) {
                     continue;
                 }
-                electionBounds.recordLogEnd();
+                electionBounds.rememberLogEndForVoting();
                 // Keep the initial membership even if entry 1 is truncated. The leader's entry 1 is appended next and
                 // contains the same membership.
                 truncateFrom(index, Math.max(2, index));
-                log.setPrevTerm(
+                log.restoreTermBeforeLogStart(
                         index - 1, i == 0 ? m.prevTerm() : entries.get(i - 1).term());
                 break;
             }
@@ -1537,7 +1544,7 @@ public final class RaftCore {
         }
     }
 
-    private void requireCommittedMatch(ReplicaId from, long prev, long prevTerm) {
+    private void requirePrevTermMatchesIfCommitted(ReplicaId from, long prev, long prevTerm) {
         if (prev <= commitIndex
                 && prev >= log.firstIndex() - 1
                 && log.termAt(prev) != prevTerm
@@ -1552,15 +1559,21 @@ public final class RaftCore {
             sendWhenTermIsDurable(
                     from,
                     new HeartbeatResponse(
-                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.logCompleteFromIndex()));
+                            term,
+                            0,
+                            0,
+                            0,
+                            lastApplied,
+                            disk.isSlowOrFull(),
+                            missingDataTracker.logCompleteFromIndex()));
             return;
         }
         onLeaderMessage(from, m.term());
         long prev = m.prevIndex();
         boolean needed = prev > log.lastIndex()
                 || hasTermConflictAt(prev, m.prevTerm())
-                || (prev > commitIndex && missing.isTermUnknown(prev));
-        if (needed && !missing.installingSnapshot()) {
+                || (prev > commitIndex && missingDataTracker.isTermUnknown(prev));
+        if (needed && !missingDataTracker.installingSnapshot()) {
             snapshotSource = Optional.of(from);
         }
     }
@@ -1570,16 +1583,22 @@ public final class RaftCore {
             sendWhenTermIsDurable(
                     from,
                     new HeartbeatResponse(
-                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.logCompleteFromIndex()));
+                            term,
+                            0,
+                            0,
+                            0,
+                            lastApplied,
+                            disk.isSlowOrFull(),
+                            missingDataTracker.logCompleteFromIndex()));
             return;
         }
         onLeaderMessage(from, m.term());
         divergence.onLeaderHash(from, m.appliedHashEndIndex(), m.appliedEntriesHash());
         commitEntriesMatchingLeader(m.commitIndex());
-        if (missing.needsSnapshot() && !missing.installingSnapshot()) {
+        if (missingDataTracker.needsSnapshot() && !missingDataTracker.installingSnapshot()) {
             snapshotSource = Optional.of(from);
         }
-        outbox.now(
+        outbox.sendImmediately(
                 from,
                 new HeartbeatResponse(
                         term,
@@ -1588,7 +1607,7 @@ public final class RaftCore {
                         durability.durableIndex(),
                         lastApplied,
                         disk.isSlowOrFull(),
-                        missing.logCompleteFromIndex()));
+                        missingDataTracker.logCompleteFromIndex()));
     }
 
     /**
@@ -1598,7 +1617,7 @@ public final class RaftCore {
     private void commitEntriesMatchingLeader(long leaderCommitIndex) {
         // The commit index must not change during a snapshot installation, because the decision to install the snapshot
         // was based on it.
-        if (!missing.installingSnapshot()) {
+        if (!missingDataTracker.installingSnapshot()) {
             commitTo(Math.min(leaderCommitIndex, lastIndexMatchingLeader));
         }
     }
@@ -1616,7 +1635,7 @@ public final class RaftCore {
         }
         lastLeaderContactTerm = term;
         lastLeaderContactNanos = nowNanos;
-        missing.onLeaderContact();
+        missingDataTracker.onLeaderContact();
         resetElectionTimer();
     }
 
@@ -1634,7 +1653,7 @@ public final class RaftCore {
             // A membership change has just committed. Keep replicating to any removed replica for a while, so that it
             // learns of the commit. Send a heartbeat now, because this leader may have removed itself and be about to
             // step down.
-            replicator.setRemovalDeadline(nowNanos + config.electionMaxNanos());
+            replicator.setRemovedPeerReplicationDeadline(nowNanos + config.electionMaxNanos());
             heartbeatDue = true;
             removalCommitted = !voter;
         }
@@ -1689,7 +1708,7 @@ public final class RaftCore {
 
     private boolean isBetterLeader(PeerProgress peer) {
         boolean hasRoom = disk.isPersistentlyFull(nowNanos) && !peer.diskSlow;
-        return (peer.priority > priority && !peer.diskSlow) || missing.isBackfilling() || hasRoom;
+        return (peer.priority > priority && !peer.diskSlow) || missingDataTracker.isBackfilling() || hasRoom;
     }
 
     private void beginTransfer(ReplicaId target, RoleChangeReason reason) {
@@ -1705,10 +1724,10 @@ public final class RaftCore {
         if (role != RaftRole.LEADER || transfer.isEmpty()) {
             return;
         }
-        int position = replicator.peerIndexOf(transfer.get().target());
+        int position = replicator.positionInPeerArray(transfer.get().target());
         if (position >= 0
                 && transfer.get().shouldSendTimeoutNow(replicator.peers()[position].matchIndex, log.lastIndex())) {
-            outbox.now(transfer.get().target(), new TimeoutNow(term));
+            outbox.sendImmediately(transfer.get().target(), new TimeoutNow(term));
         }
     }
 
@@ -1717,13 +1736,15 @@ public final class RaftCore {
      * voter to start an election immediately (R52).
      */
     private void stepDownAfterRemoval() {
-        transferTargets.bestTarget(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
+        transferTargets
+                .bestTarget(commitIndex, nowNanos)
+                .ifPresent(peer -> outbox.sendImmediately(peer.id, new TimeoutNow(term)));
         pendingRoleChangeReasons.add(RoleChangeReason.REMOVED);
         stepDown();
     }
 
     /** Returns whether a response belongs to this leader's term (R19). A higher term makes this replica a follower. */
-    private boolean isCurrentResponse(long responseTerm) {
+    private boolean checkResponseTermOrStepDown(long responseTerm) {
         if (responseTerm > term) {
             becomeFollower(responseTerm, Optional.empty());
         }
@@ -1731,22 +1752,22 @@ public final class RaftCore {
     }
 
     private void advanceCommit() {
-        long claimed = missing.ackableIndex(durability.durableIndex(), commitIndex);
+        long claimed = missingDataTracker.ackableIndex(durability.durableIndex(), commitIndex);
         long copied = replicator.majorityMatchIndex(claimed);
         // Only entries of the current term commit by counting replicas; older entries commit with them (R14, figure 8).
-        if (role == RaftRole.LEADER && copied >= termFirstIndex) {
+        if (role == RaftRole.LEADER && copied >= firstIndexOfLeaderTerm) {
             commitTo(copied);
         }
     }
 
-    private boolean canBeginReads() {
+    private boolean canStartReadIndexRound() {
         // A leader does not know the latest commit index until it has committed an entry of its own term (R44).
-        return reads.canStartRound() && commitIndex >= termFirstIndex;
+        return readIndexQueue.canStartRound() && commitIndex >= firstIndexOfLeaderTerm;
     }
 
     private void confirmReads() {
-        if (reads.hasPendingRounds()) {
-            reads.confirm(replicator.majorityReadRound(), readsReady);
+        if (readIndexQueue.hasPendingRounds()) {
+            readIndexQueue.confirm(replicator.majorityReadRound(), readsReady);
         }
     }
 
@@ -1780,7 +1801,7 @@ public final class RaftCore {
             heartbeatDue = false;
             removalCommitted = false;
             transfer = Optional.empty();
-            reads.failAll(failedReads);
+            readIndexQueue.failAll(failedReads);
         }
     }
 
@@ -1806,9 +1827,9 @@ public final class RaftCore {
     /** Sends the message as soon as the term and vote are durable (R1; docs/internals/raft-rules.md, section 7). */
     private void sendWhenTermIsDurable(ReplicaId to, RaftMessage message) {
         if (termIsDurable()) {
-            outbox.now(to, message);
+            outbox.sendImmediately(to, message);
         } else {
-            outbox.afterDurable(to, message);
+            outbox.sendWhenDurable(to, message);
         }
     }
 

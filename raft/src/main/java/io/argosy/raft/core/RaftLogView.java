@@ -34,11 +34,11 @@ final class RaftLogView {
      * Whether the term of the entry just before the log's first index is known. It is unknown if the log's first
      * segment file, which records that term, is corrupt or missing.
      */
-    private boolean prevTermKnown;
+    private boolean termBeforeLogStartKnown;
 
     // A ring buffer of the entries from firstCachedIndex to lastIndex, each in slot (index & mask). The parallel array
     // 'cumulative' holds a running total of the entry sizes, so that the size of a range is one subtraction.
-    private LogEntry[] ring;
+    private LogEntry[] cachedEntryRing;
     private long[] cumulativeBytes;
     private int ringIndexMask;
     private long firstCachedIndex;
@@ -56,38 +56,38 @@ final class RaftLogView {
         this.lastIndex = lastIndex;
         this.firstCachedIndex = lastIndex + 1;
         this.lastIndexSentToWriter = lastIndex;
-        this.ring = new LogEntry[RING_SIZE_MIN];
+        this.cachedEntryRing = new LogEntry[RING_SIZE_MIN];
         this.cumulativeBytes = new long[RING_SIZE_MIN];
         this.ringIndexMask = RING_SIZE_MIN - 1;
-        pushTerm(0, 0);
+        recordTermStart(0, 0);
         for (TermStart start : terms) {
             if (start.firstIndex() <= lastIndex) {
-                pushTerm(start.firstIndex(), start.term());
+                recordTermStart(start.firstIndex(), start.term());
             }
         }
         if (firstIndex > 1 && terms.isEmpty()) {
             throw new InvariantViolation("restored log [" + firstIndex + ", " + lastIndex + "] has no terms");
         }
-        this.prevTermKnown = containsPrevTerm(terms);
+        this.termBeforeLogStartKnown = containsTermBeforeLogStart(terms);
     }
 
-    private boolean containsPrevTerm(List<TermStart> terms) {
+    private boolean containsTermBeforeLogStart(List<TermStart> terms) {
         return firstIndex == 1 || (!terms.isEmpty() && terms.get(0).firstIndex() < firstIndex);
     }
 
     /** Returns whether the index is {@code firstIndex - 1} and corruption has made its term unknown. */
-    boolean isUnknownPrevTerm(long index) {
-        return !prevTermKnown && index == firstIndex - 1;
+    boolean isUnknownTermBeforeLogStart(long index) {
+        return !termBeforeLogStartKnown && index == firstIndex - 1;
     }
 
     /**
      * Learns from the leader the term of the last trimmed entry, after corruption has made that term unknown here. Has
      * an effect only while the log is empty.
      */
-    void setPrevTerm(long index, long term) {
-        if (isUnknownPrevTerm(index) && lastIndex == index) {
-            pushTerm(index, term);
-            prevTermKnown = true;
+    void restoreTermBeforeLogStart(long index, long term) {
+        if (isUnknownTermBeforeLogStart(index) && lastIndex == index) {
+            recordTermStart(index, term);
+            termBeforeLogStartKnown = true;
         }
     }
 
@@ -143,16 +143,16 @@ final class RaftLogView {
         if (index != lastIndex + 1 || entry.term() < lastTerm()) {
             throw new InvariantViolation("append of " + entry + " after index " + lastIndex + " of term " + lastTerm());
         }
-        if (index - firstCachedIndex >= ring.length) {
+        if (index - firstCachedIndex >= cachedEntryRing.length) {
             growRing();
         }
         int slot = (int) index & ringIndexMask;
-        ring[slot] = entry;
+        cachedEntryRing[slot] = entry;
         lastCumulativeBytes += entry.frameBytes();
         cumulativeBytes[slot] = lastCumulativeBytes;
         lastIndex = index;
         if (entry.term() > lastTerm()) {
-            pushTerm(index, entry.term());
+            recordTermStart(index, entry.term());
         }
     }
 
@@ -187,7 +187,7 @@ final class RaftLogView {
             throw new InvariantViolation(
                     "entry " + index + " requested from tail [" + firstCachedIndex + ", " + lastIndex + "]");
         }
-        return ring[(int) index & ringIndexMask];
+        return cachedEntryRing[(int) index & ringIndexMask];
     }
 
     /** Returns the total encoded size of the in-memory entries after the given index. */
@@ -230,7 +230,7 @@ final class RaftLogView {
             throw new InvariantViolation("trim to " + newFirstIndex + " beyond last index " + lastIndex);
         }
         firstIndex = newFirstIndex;
-        prevTermKnown = true;
+        termBeforeLogStartKnown = true;
         while (firstCachedIndex < firstIndex && firstCachedIndex <= lastIndex) {
             dropOldest();
         }
@@ -250,7 +250,7 @@ final class RaftLogView {
         }
         cumulativeBytesBeforeCache = lastCumulativeBytes;
         firstIndex = index + 1;
-        prevTermKnown = true;
+        termBeforeLogStartKnown = true;
         lastIndex = index;
         firstCachedIndex = index + 1;
         lastIndexSentToWriter = index;
@@ -278,7 +278,7 @@ final class RaftLogView {
         termCount = 0;
         for (TermStart start : older) {
             if (start.firstIndex() < oldFirst) {
-                pushTerm(start.firstIndex(), start.term());
+                recordTermStart(start.firstIndex(), start.term());
             }
         }
         for (int i = 0; i < count; i++) {
@@ -287,11 +287,11 @@ final class RaftLogView {
             // never decrease, so it was a wrong guess made after a segment file was lost.
             boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
             if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
-                pushTerm(Math.max(starts[i], oldFirst), values[i]);
+                recordTermStart(Math.max(starts[i], oldFirst), values[i]);
             }
         }
         firstIndex = newFirstIndex;
-        prevTermKnown = containsPrevTerm(older);
+        termBeforeLogStartKnown = containsTermBeforeLogStart(older);
     }
 
     /**
@@ -302,7 +302,7 @@ final class RaftLogView {
         if (upTo < firstIndex) {
             return;
         }
-        prevTermKnown |= containsPrevTerm(terms);
+        termBeforeLogStartKnown |= containsTermBeforeLogStart(terms);
         long[] starts = termStartIndexes;
         long[] values = termValues;
         int count = termCount;
@@ -315,22 +315,22 @@ final class RaftLogView {
         long saidFrom = terms.isEmpty() ? Long.MAX_VALUE : terms.get(0).firstIndex();
         for (int i = 0; i < count && starts[i] <= upTo; i++) {
             if (i == 0 || starts[i] < saidFrom) {
-                pushTerm(starts[i], values[i]);
+                recordTermStart(starts[i], values[i]);
             }
         }
         for (TermStart start : terms) {
             if (start.firstIndex() <= upTo && start.firstIndex() > starts[0]) {
-                pushTerm(start.firstIndex(), start.term());
+                recordTermStart(start.firstIndex(), start.term());
             }
         }
         // Terms must never decrease along the log. Raise the term after upTo if necessary, because the term of corrupt
         // entries there was guessed and may be too low.
         if (upTo < lastIndex) {
-            pushTerm(upTo + 1, Math.max(nextTerm, lastTerm()));
+            recordTermStart(upTo + 1, Math.max(nextTerm, lastTerm()));
         }
         for (int i = 0; i < count; i++) {
             if (starts[i] > upTo + 1) {
-                pushTerm(starts[i], Math.max(values[i], lastTerm()));
+                recordTermStart(starts[i], Math.max(values[i], lastTerm()));
             }
         }
     }
@@ -356,7 +356,7 @@ final class RaftLogView {
      * Returns and clears the index from which the log on disk still has to be truncated, if any. The truncation must
      * happen before the entries from {@link #takeEntriesToPersist} are written.
      */
-    OptionalLong takeTruncation() {
+    OptionalLong takePendingTruncationIndex() {
         OptionalLong taken = truncateFrom;
         truncateFrom = OptionalLong.empty();
         return taken;
@@ -375,9 +375,9 @@ final class RaftLogView {
         int count = (int) (to - from + 1);
         LogEntry[] entries = new LogEntry[count];
         int start = (int) from & ringIndexMask;
-        int untilWrap = Math.min(count, ring.length - start);
-        System.arraycopy(ring, start, entries, 0, untilWrap);
-        System.arraycopy(ring, 0, entries, untilWrap, count - untilWrap);
+        int untilWrap = Math.min(count, cachedEntryRing.length - start);
+        System.arraycopy(cachedEntryRing, start, entries, 0, untilWrap);
+        System.arraycopy(cachedEntryRing, 0, entries, untilWrap, count - untilWrap);
         return Collections.unmodifiableList(Arrays.asList(entries));
     }
 
@@ -393,10 +393,10 @@ final class RaftLogView {
 
     @SuppressWarnings("NullAway") // Slots outside firstCachedIndex..lastIndex are never read.
     private void clearSlot(long index) {
-        ring[(int) index & ringIndexMask] = null;
+        cachedEntryRing[(int) index & ringIndexMask] = null;
     }
 
-    private void pushTerm(long start, long term) {
+    private void recordTermStart(long start, long term) {
         if (termCount > 0 && (start < termStartIndexes[termCount - 1] || term < termValues[termCount - 1])) {
             throw new InvariantViolation("term " + term + " from index " + start + " after term "
                     + termValues[termCount - 1] + " from " + termStartIndexes[termCount - 1]);
@@ -413,14 +413,14 @@ final class RaftLogView {
     }
 
     private void growRing() {
-        LogEntry[] biggerRing = new LogEntry[ring.length * 2];
-        long[] biggerCumulative = new long[ring.length * 2];
+        LogEntry[] biggerRing = new LogEntry[cachedEntryRing.length * 2];
+        long[] biggerCumulative = new long[cachedEntryRing.length * 2];
         int biggerMask = biggerRing.length - 1;
         for (long i = firstCachedIndex; i <= lastIndex; i++) {
-            biggerRing[(int) i & biggerMask] = ring[(int) i & ringIndexMask];
+            biggerRing[(int) i & biggerMask] = cachedEntryRing[(int) i & ringIndexMask];
             biggerCumulative[(int) i & biggerMask] = cumulativeBytes[(int) i & ringIndexMask];
         }
-        ring = biggerRing;
+        cachedEntryRing = biggerRing;
         cumulativeBytes = biggerCumulative;
         ringIndexMask = biggerMask;
     }

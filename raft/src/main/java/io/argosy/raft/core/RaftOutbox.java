@@ -15,7 +15,7 @@ final class RaftOutbox {
     private ArrayList<OutboundMessage> immediateMessages = new ArrayList<>();
     private ArrayList<OutboundMessage> messagesAwaitingPersist = new ArrayList<>();
 
-    void now(ReplicaId to, RaftMessage message) {
+    void sendImmediately(ReplicaId to, RaftMessage message) {
         immediateMessages.add(new OutboundMessage(to, message));
     }
 
@@ -23,7 +23,7 @@ final class RaftOutbox {
      * Queues a message that is sent only once all log entries, terms and votes recorded up to the end of this event
      * loop iteration are durable.
      */
-    void afterDurable(ReplicaId to, RaftMessage message) {
+    void sendWhenDurable(ReplicaId to, RaftMessage message) {
         if (message instanceof AppendResponse later && !messagesAwaitingPersist.isEmpty()) {
             OutboundMessage last = messagesAwaitingPersist.get(messagesAwaitingPersist.size() - 1);
             if (last.to().equals(to)

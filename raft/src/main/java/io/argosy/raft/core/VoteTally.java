@@ -22,7 +22,7 @@ final class VoteTally {
         this.voters = voters;
     }
 
-    void grant(ReplicaId voter) {
+    void recordGrantedVote(ReplicaId voter) {
         if (voters.contains(voter)) {
             grantedVoters.add(voter);
         }

@@ -98,9 +98,9 @@ final class BulkTransferWorker implements SteppedWorker {
      * Durably marks the downloaded snapshot as complete, so that its installation resumes after a crash. Called after
      * {@code RaftCore} has decided to install the snapshot.
      */
-    void publishSnapshot(boolean keepsLog, Runnable published) {
+    void markSnapshotReadyToInstall(boolean keepsLog, Runnable published) {
         enqueue(() -> {
-            fetch.publish(keepsLog);
+            fetch.markSnapshotReadyToInstall(keepsLog);
             published.run();
         });
     }
@@ -113,13 +113,13 @@ final class BulkTransferWorker implements SteppedWorker {
         enqueue(() -> {
             fetch.onInstalled();
             logFetch.restart();
-            scrub.restart(nanoClock.getAsLong());
+            scrub.abortPassAfterSnapshotInstall(nanoClock.getAsLong());
         });
     }
 
     /** Schedules a check for missing or corrupt log entries. */
     void scheduleLogRepairCheck() {
-        enqueue(() -> logFetch.scheduleCheck(nanoClock.getAsLong()));
+        enqueue(() -> logFetch.scheduleMissingEntryCheck(nanoClock.getAsLong()));
     }
 
     /** Starts verifying all stored checksums now, at the given rate, or at the configured rate if that is 0. */
@@ -136,7 +136,7 @@ final class BulkTransferWorker implements SteppedWorker {
      * a peer needs the entries that follow the snapshot.
      */
     long indexPinnedBySnapshot() {
-        return snapshotServer.pinnedIndex();
+        return snapshotServer.logTrimLimitIndex();
     }
 
     Optional<CatchUpProgress> progress() {
@@ -197,7 +197,7 @@ final class BulkTransferWorker implements SteppedWorker {
     private BulkTransferMessages.Response respond(ReplicaId from, BulkTransferMessages.Request request) {
         long now = nanoClock.getAsLong();
         if (request instanceof BulkTransferMessages.OpenSnapshot) {
-            return snapshotServer.open(nanoClock);
+            return snapshotServer.offerRecentOrNewSnapshot(nanoClock);
         }
         if (request instanceof BulkTransferMessages.ReadSnapshot read) {
             return snapshotServer.read(read, now);

@@ -7,7 +7,7 @@ final class ByteRateLimiter {
 
     private final long bytesPerSecond;
     private long nextAllowedNanos;
-    private boolean hasConsumed;
+    private boolean hasConsumedAnyBytes;
 
     ByteRateLimiter(long bytesPerSecond) {
         if (bytesPerSecond < 1) {
@@ -18,13 +18,13 @@ final class ByteRateLimiter {
 
     /** Records transferred bytes, which delays the next transfer accordingly. */
     void consume(long bytes, long nowNanos) {
-        long from = hasConsumed && nextAllowedNanos - nowNanos > 0 ? nextAllowedNanos : nowNanos;
-        hasConsumed = true;
+        long from = hasConsumedAnyBytes && nextAllowedNanos - nowNanos > 0 ? nextAllowedNanos : nowNanos;
+        hasConsumedAnyBytes = true;
         nextAllowedNanos = from + (long) ((double) bytes / bytesPerSecond * TimeUnit.SECONDS.toNanos(1));
     }
 
     /** Returns the nanoseconds to wait before the next transfer, or 0. */
     long waitNanos(long nowNanos) {
-        return hasConsumed ? Math.max(0, nextAllowedNanos - nowNanos) : 0;
+        return hasConsumedAnyBytes ? Math.max(0, nextAllowedNanos - nowNanos) : 0;
     }
 }

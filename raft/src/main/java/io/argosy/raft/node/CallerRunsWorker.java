@@ -35,7 +35,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     /** When the worker last finished running. Accessed only by the thread that may currently run the worker. */
     private long lastRunEndNanos;
     /** The time at which the worker's dedicated thread will wake up on its own, if no other thread wakes it earlier. */
-    private volatile long wakeupNanos;
+    private volatile long workerThreadWakeupAtNanos;
 
     /**
      * Creates an instance that has no worker to run until {@code setWorker} is called.
@@ -77,7 +77,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
             signal.signal();
             return;
         }
-        boolean sleepsOn = waitNanos > 0 && lastRunEndNanos + waitNanos + tickNanos - wakeupNanos >= 0;
+        boolean sleepsOn = waitNanos > 0 && lastRunEndNanos + waitNanos + tickNanos - workerThreadWakeupAtNanos >= 0;
         running.set(false);
         if (!sleepsOn || hasWork()) {
             signal.signal();
@@ -100,7 +100,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
             return tickNanos;
         }
         long waitNanos = runStep(shared);
-        wakeupNanos = lastRunEndNanos + waitNanos;
+        workerThreadWakeupAtNanos = lastRunEndNanos + waitNanos;
         running.set(false);
         return waitNanos;
     }

@@ -21,7 +21,7 @@ final class CommittedLogReader implements LogReader {
 
     private static final int WAITING_READS_MAX = 1024;
 
-    private final LogTailCache tail;
+    private final LogTailCache tailCache;
     private final RaftLog raftLog;
     private final Executor readExecutor;
     /** The highest readable index. Later entries are not known to be committed, and may still be replaced. */
@@ -31,12 +31,12 @@ final class CommittedLogReader implements LogReader {
     private final Semaphore readPermits = new Semaphore(WAITING_READS_MAX);
 
     CommittedLogReader(
-            LogTailCache tail,
+            LogTailCache tailCache,
             RaftLog raftLog,
             Executor readExecutor,
             LongSupplier committedIndex,
             Runnable onCorruption) {
-        this.tail = tail;
+        this.tailCache = tailCache;
         this.raftLog = raftLog;
         this.readExecutor = readExecutor;
         this.committedIndex = committedIndex;
@@ -70,12 +70,12 @@ final class CommittedLogReader implements LogReader {
 
     @Override
     public Optional<LogEntry> cachedEntry(long index) {
-        return index > committedIndex.getAsLong() ? Optional.empty() : tail.get(index);
+        return index > committedIndex.getAsLong() ? Optional.empty() : tailCache.get(index);
     }
 
     @Override
     public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
-        List<LogEntry> run = tail.slice(fromIndex, committedIndex.getAsLong(), bytesMax, Integer.MAX_VALUE);
+        List<LogEntry> run = tailCache.slice(fromIndex, committedIndex.getAsLong(), bytesMax, Integer.MAX_VALUE);
         if (!run.isEmpty()) {
             return CompletableFuture.completedFuture(run);
         }
@@ -103,7 +103,7 @@ final class CommittedLogReader implements LogReader {
     @Override
     public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
         long committed = requireCommitted(fromIndex);
-        List<LogEntry> run = tail.slice(fromIndex, committed, bytesMax, Integer.MAX_VALUE);
+        List<LogEntry> run = tailCache.slice(fromIndex, committed, bytesMax, Integer.MAX_VALUE);
         return run.isEmpty() ? readFromDisk(fromIndex, committed, bytesMax) : run;
     }
 

@@ -50,7 +50,7 @@ final class DiagnosticBundleWriter {
      * @param state a description of the replica's state
      * @return the directory, or empty if the write failed or the maximum number of such directories exists
      */
-    Optional<Path> write(Instant now, String lane, Throwable cause, String state, String inputs) {
+    Optional<Path> write(Instant now, String threadName, Throwable cause, String state, String inputs) {
         Path all = config.dataDir().toAbsolutePath().resolve(DIRECTORY);
         Path bundle = all.resolve(NAME_FORMAT.format(now));
         try {
@@ -63,7 +63,7 @@ final class DiagnosticBundleWriter {
             StringWriter what = new StringWriter();
             PrintWriter writer = new PrintWriter(what);
             writer.println("time " + now);
-            writer.println("replica " + config.self() + " group " + config.groupName() + " lane " + lane);
+            writer.println("replica " + config.self() + " group " + config.groupName() + " lane " + threadName);
             cause.printStackTrace(writer);
             writer.flush();
             write(bundle.resolve("what.txt"), what.toString());

@@ -63,7 +63,7 @@ final class DiskScrubber {
      * The log segment files in which a redundant copy of metadata is corrupt and not repaired yet. They are remembered
      * so that the statistics count each file only once.
      */
-    private List<String> degradedFiles = List.of();
+    private List<String> segmentsWithCorruptMetadataCopy = List.of();
     /** The problem of each corrupt state machine file, by file name. */
     private final Map<String, String> corruptStateFiles = new TreeMap<>();
 
@@ -165,7 +165,7 @@ final class DiskScrubber {
     private void scrubLog(long nowNanos) throws IOException {
         LogVerifier reading = verifier.orElseThrow();
         rateLimiter.consume(reading.step(STEP_BYTES), nowNanos);
-        doneBytes = reading.doneBytes();
+        doneBytes = reading.verifiedBytes();
         if (updateCorruptionCounts()) {
             onCorruption.run();
         }
@@ -230,7 +230,7 @@ final class DiskScrubber {
     }
 
     /** Ends the scrub in progress, because a snapshot has replaced the files that it was verifying. */
-    void restart(long nowNanos) throws IOException {
+    void abortPassAfterSnapshotInstall(long nowNanos) throws IOException {
         repairedCount += corruptStateFiles.size();
         corruptStateFiles.clear();
         if (phase != Phase.SMALL_FILES) {
@@ -244,19 +244,19 @@ final class DiskScrubber {
      */
     private boolean updateCorruptionCounts() {
         List<CorruptRange> now = store.log().corruptRanges();
-        List<String> wornNow = store.log().degradedFiles();
-        if (now.equals(unrepairedRanges) && wornNow.equals(degradedFiles)) {
+        List<String> wornNow = store.log().filesWithCorruptMetadata();
+        if (now.equals(unrepairedRanges) && wornNow.equals(segmentsWithCorruptMetadataCopy)) {
             return false;
         }
         List<CorruptRange> before = unrepairedRanges;
-        List<String> wornBefore = degradedFiles;
+        List<String> wornBefore = segmentsWithCorruptMetadataCopy;
         long more = now.stream().filter(d -> !overlaps(before, d)).count()
                 + wornNow.stream().filter(w -> !wornBefore.contains(w)).count();
         corruptCount += more;
         repairedCount += before.stream().filter(d -> !overlaps(now, d)).count()
                 + wornBefore.stream().filter(w -> !wornNow.contains(w)).count();
         unrepairedRanges = now;
-        degradedFiles = wornNow;
+        segmentsWithCorruptMetadataCopy = wornNow;
         publishStatus();
         return more > 0;
     }
@@ -271,7 +271,8 @@ final class DiskScrubber {
                 .limit(REPORTED_ISSUES_MAX)
                 .map(d -> d.file() + ": entries " + d.fromIndex() + " to " + d.toIndex() + ", " + d.detail())
                 .forEach(open::add);
-        degradedFiles.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
+        segmentsWithCorruptMetadataCopy.forEach(
+                file -> open.add(file + ": a spare copy of its header or of an end mark"));
         corruptStateFiles.forEach((name, problem) -> open.add(name + ": " + problem));
         status = new ScrubStatus(
                 phase != Phase.IDLE, completedPasses, doneBytes, totalBytes, corruptCount, repairedCount, open);

@@ -47,19 +47,19 @@ final class GroupBootstrapper {
     private final PeerTransport transport;
     private final Supplier<UUID> uuids;
     private final Supplier<StoreDescription> localStoreDescription;
-    private final BiFunction<String, Membership, CompletableFuture<Void>> joinLocally;
+    private final BiFunction<String, Membership, CompletableFuture<Void>> localMembershipWriter;
 
     GroupBootstrapper(
             RaftConfig config,
             PeerTransport transport,
             Supplier<UUID> uuids,
             Supplier<StoreDescription> localStoreDescription,
-            BiFunction<String, Membership, CompletableFuture<Void>> joinLocally) {
+            BiFunction<String, Membership, CompletableFuture<Void>> localMembershipWriter) {
         this.config = config;
         this.transport = transport;
         this.uuids = uuids;
         this.localStoreDescription = localStoreDescription;
-        this.joinLocally = joinLocally;
+        this.localMembershipWriter = localMembershipWriter;
     }
 
     CompletableFuture<UUID> bootstrap() {
@@ -80,7 +80,7 @@ final class GroupBootstrapper {
                             .filter(seed -> seed.getValue().membership().isEmpty())
                             .map(Map.Entry::getKey)
                             .toList();
-                    return joinAllPeers(missing, membership).thenApply(done -> {
+                    return storeInitialMembershipOnPeers(missing, membership).thenApply(done -> {
                         log.info(
                                 "group is complete name={} groupUuid={} voters={}",
                                 config.groupName(),
@@ -103,7 +103,7 @@ final class GroupBootstrapper {
                             .filter(membership -> membership.voters().contains(self))
                             .orElseThrow(() -> new BootstrapException(describePeer(source)
                                     + " does not report a group that was created with replica " + self));
-                    return joinLocally.apply(config.groupName(), initial);
+                    return localMembershipWriter.apply(config.groupName(), initial);
                 });
     }
 
@@ -162,12 +162,12 @@ final class GroupBootstrapper {
     }
 
     /** Makes the configured peers durably store the initial membership, one at a time and in ID order. */
-    private CompletableFuture<Void> joinAllPeers(List<ReplicaId> missing, Membership membership) {
+    private CompletableFuture<Void> storeInitialMembershipOnPeers(List<ReplicaId> missing, Membership membership) {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (ReplicaId seed : missing) {
             done = done.thenCompose(before -> {
                 CompletableFuture<Void> adopting = seed.equals(config.self())
-                        ? joinLocally.apply(config.groupName(), membership)
+                        ? localMembershipWriter.apply(config.groupName(), membership)
                         : transport.requestPeerToJoinGroup(seed, config.groupName(), membership);
                 return addPeerToErrorMessage(seed, "did not adopt group " + membership.groupUuid(), adopting);
             });

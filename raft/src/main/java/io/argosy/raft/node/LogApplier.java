@@ -39,13 +39,13 @@ final class LogApplier implements SteppedWorker {
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final StateMachine stateMachine;
-    private final LogTailCache tail;
+    private final LogTailCache tailCache;
     private final RaftLog raftLog;
     private final Runnable onCorruption;
     private final WakeupSignal wake;
 
     private AppliedEntryHasher hasher;
-    private final Queue<HashedWindow> windows = new SpscUnboundedArrayQueue<>(16);
+    private final Queue<HashedWindow> appliedEntryHashWindows = new SpscUnboundedArrayQueue<>(16);
 
     // The proposals that await their result. The event loop adds each proposal before it allows the applier to apply
     // the proposal's index.
@@ -53,7 +53,7 @@ final class LogApplier implements SteppedWorker {
     private final Queue<PendingRead> reads = new SpscUnboundedArrayQueue<>(64);
     private volatile long targetIndex;
     /** The highest log index that a proposer or a linearizable read is waiting to see applied. */
-    private volatile long awaitedIndex;
+    private volatile long highestAwaitedApplyIndex;
     /**
      * Whether the applier is waiting for more entries to form a larger batch. Meanwhile, it is woken only for an entry
      * that a caller is waiting for.
@@ -91,7 +91,7 @@ final class LogApplier implements SteppedWorker {
     LogApplier(
             StateMachine stateMachine,
             long appliedIndex,
-            LogTailCache tail,
+            LogTailCache tailCache,
             RaftLog raftLog,
             Runnable onCorruption,
             WakeupSignal wake) {
@@ -100,7 +100,7 @@ final class LogApplier implements SteppedWorker {
         this.appliedIndex = appliedIndex;
         this.targetIndex = appliedIndex;
         this.hasher = new AppliedEntryHasher(appliedIndex);
-        this.tail = tail;
+        this.tailCache = tailCache;
         this.raftLog = raftLog;
         this.onCorruption = onCorruption;
     }
@@ -114,7 +114,7 @@ final class LogApplier implements SteppedWorker {
 
     void registerWaiter(long readIndex, CompletableFuture<Long> response) {
         reads.add(new PendingRead(readIndex, response));
-        awaitedIndex = Math.max(awaitedIndex, readIndex);
+        highestAwaitedApplyIndex = Math.max(highestAwaitedApplyIndex, readIndex);
         wake.signal();
     }
 
@@ -132,7 +132,7 @@ final class LogApplier implements SteppedWorker {
      * these hashes to detect divergence between replicas.
      */
     Optional<HashedWindow> pollAppliedEntriesHash() {
-        return Optional.ofNullable(windows.poll());
+        return Optional.ofNullable(appliedEntryHashWindows.poll());
     }
 
     /**
@@ -143,10 +143,10 @@ final class LogApplier implements SteppedWorker {
     void applyUpTo(long index, boolean awaited) {
         if (index > targetIndex) {
             if (awaited) {
-                awaitedIndex = Math.max(awaitedIndex, index);
+                highestAwaitedApplyIndex = Math.max(highestAwaitedApplyIndex, index);
             }
             targetIndex = index;
-            if (!waitingToFillBatch || appliedIndex < awaitedIndex) {
+            if (!waitingToFillBatch || appliedIndex < highestAwaitedApplyIndex) {
                 wake.signal();
             }
         }
@@ -196,7 +196,7 @@ final class LogApplier implements SteppedWorker {
         if (!completeReads() && draining) {
             return WORKER_STOPPED;
         }
-        waitingToFillBatch = appliedIndex > appliedIndexWhenLastIdle && appliedIndex > awaitedIndex;
+        waitingToFillBatch = appliedIndex > appliedIndexWhenLastIdle && appliedIndex > highestAwaitedApplyIndex;
         appliedIndexWhenLastIdle = appliedIndex;
         return waitingToFillBatch ? LINGER_NANOS : IDLE_NANOS;
     }
@@ -210,7 +210,7 @@ final class LogApplier implements SteppedWorker {
     }
 
     private boolean mayApply() {
-        return appliedIndex < targetIndex && (!waitingToFillBatch || appliedIndex < awaitedIndex);
+        return appliedIndex < targetIndex && (!waitingToFillBatch || appliedIndex < highestAwaitedApplyIndex);
     }
 
     private void restore(RestoreRequest due) {
@@ -240,7 +240,7 @@ final class LogApplier implements SteppedWorker {
     private long applyNextBatch(long target) {
         List<LogEntry> run = retryBatch.isEmpty() ? nextBatch(target) : retryBatch;
         if (run.isEmpty()) {
-            return retryAfter(CORRUPTION_RETRY_NANOS);
+            return retryDelayUnlessStopping(CORRUPTION_RETRY_NANOS);
         }
         try {
             stateMachine.apply(run);
@@ -248,11 +248,11 @@ final class LogApplier implements SteppedWorker {
         } catch (StateMachine.NoSpaceException e) {
             retryBatch = run;
             blockedByDiskProblem = true;
-            return retryAfter(DISK_FULL_RETRY_NANOS);
+            return retryDelayUnlessStopping(DISK_FULL_RETRY_NANOS);
         }
         for (int i = 0; i < run.size(); i++) {
             if (hasher.add(run.get(i))) {
-                windows.add(new HashedWindow(run.get(i).index(), hasher.hash()));
+                appliedEntryHashWindows.add(new HashedWindow(run.get(i).index(), hasher.hash()));
             }
         }
         LogEntry last = run.get(run.size() - 1);
@@ -268,12 +268,12 @@ final class LogApplier implements SteppedWorker {
      * Returns the given delay before a failed attempt to apply entries is retried. During shutdown, returns
      * {@code ENDED} instead, which stops the applier.
      */
-    private long retryAfter(long nanos) {
+    private long retryDelayUnlessStopping(long nanos) {
         return draining ? WORKER_STOPPED : nanos;
     }
 
     private List<LogEntry> nextBatch(long target) {
-        List<LogEntry> run = tail.slice(appliedIndex + 1, target, BATCH_BYTES_MAX, BATCH_ENTRIES_MAX);
+        List<LogEntry> run = tailCache.slice(appliedIndex + 1, target, BATCH_BYTES_MAX, BATCH_ENTRIES_MAX);
         return run.isEmpty() ? readBatch(target) : run;
     }
 

@@ -54,11 +54,11 @@ final class MissingLogFetcher {
      * The index of the log entry that a peer most recently failed to provide. The next field counts how many peers have
      * failed to provide that entry.
      */
-    private long failedIndex;
+    private long lastFailedFetchIndex;
 
     private int failureCount;
     /**
-     * The peers that responded that they cannot provide the entry at {@code failedIndex}, because it is trimmed,
+     * The peers that responded that they cannot provide the entry at {@code lastFailedFetchIndex}, because it is trimmed,
      * corrupt or beyond the end of their log.
      */
     private final Set<ReplicaId> peersLackingEntry = new HashSet<>();
@@ -157,7 +157,7 @@ final class MissingLogFetcher {
     }
 
     /** Schedules a check for missing or corrupt entries. */
-    void scheduleCheck(long nowNanos) {
+    void scheduleMissingEntryCheck(long nowNanos) {
         if (phase == Phase.IDLE) {
             stepScheduled = true;
             nextStepNanos = nowNanos;
@@ -181,7 +181,7 @@ final class MissingLogFetcher {
                 return waitNanos;
             }
             if (phase == Phase.LOCATING) {
-                fetchSegmentStart();
+                fetchSegmentStartMetadata();
             } else {
                 fetchEntries();
             }
@@ -204,7 +204,7 @@ final class MissingLogFetcher {
         if (range.isPresent()) {
             backfilling = false;
             corruptSegmentRange = range.get();
-            rewriteRange(corruptSegmentRange);
+            startRangeRepair(corruptSegmentRange);
         } else if (isActiveSegmentCorrupt()) {
             phase = Phase.INSERTING;
             replica.runOnWriter(() -> runUnlessDiskFull(store::rollIfCorrupt), () -> {
@@ -221,7 +221,7 @@ final class MissingLogFetcher {
         }
     }
 
-    private void rewriteRange(IndexRange range) throws IOException {
+    private void startRangeRepair(IndexRange range) throws IOException {
         targetRange = range;
         if (raftLog.isPrevTermKnown(range.from())) {
             start(range, termAt(range.from() - 1));
@@ -263,7 +263,7 @@ final class MissingLogFetcher {
      * Asks a peer for the term of the log entry just before the range that is being repaired. The header of the
      * replacement segment file needs that term. The peer reports it along with the first entries of the range.
      */
-    private void fetchPrevTerm() {
+    private void fetchTermBeforeRepairRange() {
         IndexRange range = targetRange;
         send(new ReadLog(range.from(), range.to(), BulkTransferMessages.CHUNK_BYTES_MAX), first -> {
             if (first.entries().isEmpty() || !isEntryVerified(first.entries().get(0), first.committedIndex())) {
@@ -283,9 +283,9 @@ final class MissingLogFetcher {
      * Asks a peer for what is needed to start a new segment file. A repair needs the term of the entry before the
      * segment. Extending the log backward also needs the index at which the peer's segment starts.
      */
-    private void fetchSegmentStart() {
+    private void fetchSegmentStartMetadata() {
         if (!backfilling) {
-            fetchPrevTerm();
+            fetchTermBeforeRepairRange();
             return;
         }
         long last = raftLog.firstIndex() - 1;
@@ -368,7 +368,7 @@ final class MissingLogFetcher {
     private boolean isEntryVerified(LogEntry entry, long committedThere) {
         long index = entry.index();
         return (index <= committedThere && index <= replica.committedIndex())
-                || (raftLog.termKnown(index) && termAt(index) == entry.term());
+                || (raftLog.isTermKnown(index) && termAt(index) == entry.term());
     }
 
     @FunctionalInterface
@@ -378,7 +378,7 @@ final class MissingLogFetcher {
 
     private void send(ReadLog request, ChunkHandler receiver) {
         if (sourcePeerIndex >= sourcePeers.size()) {
-            deferSegment("there is no other replica");
+            postponeSegmentRepair("there is no other replica");
             return;
         }
         Phase before = phase;
@@ -406,7 +406,7 @@ final class MissingLogFetcher {
     }
 
     private void onRejected(long index, Reason reason) {
-        trackFailuresOf(index);
+        resetPeerFailuresIfIndexChanged(index);
         if (reason == Reason.TRIMMED) {
             trimmedOnPeer = true;
         }
@@ -419,9 +419,9 @@ final class MissingLogFetcher {
      * Resets the count of peers that failed to provide an entry if the given index is a different entry. A peer that
      * lacks one entry may still have the next.
      */
-    private void trackFailuresOf(long index) {
-        if (failedIndex != index) {
-            failedIndex = index;
+    private void resetPeerFailuresIfIndexChanged(long index) {
+        if (lastFailedFetchIndex != index) {
+            lastFailedFetchIndex = index;
             failureCount = 0;
             peersLackingEntry.clear();
         }
@@ -438,13 +438,13 @@ final class MissingLogFetcher {
     private void switchToNextPeer(long index, String reason) throws IOException {
         log.info(
                 "cannot fetch log entries index={} from={} reason={}", index, sourcePeers.get(sourcePeerIndex), reason);
-        trackFailuresOf(index);
+        resetPeerFailuresIfIndexChanged(index);
         sourcePeerIndex = (sourcePeerIndex + 1) % sourcePeers.size();
         if (++failureCount == sourcePeers.size()) {
             if (canTrimUnrepairableEntry()) {
                 trimUnrepairableEntry();
             } else {
-                deferSegment("no replica could provide the entries");
+                postponeSegmentRepair("no replica could provide the entries");
             }
         }
     }
@@ -461,7 +461,7 @@ final class MissingLogFetcher {
         long index = nextIndex();
         return !backfilling
                 && trimmedOnPeer
-                && failedIndex == index
+                && lastFailedFetchIndex == index
                 && peersLackingEntry.containsAll(sourcePeers)
                 && index < replica.firstNeededIndex()
                 && targetRange.to() <= replica.trimmableIndex()
@@ -495,7 +495,7 @@ final class MissingLogFetcher {
             return;
         }
         skipsUnrecoverablePrefix = true;
-        rewriteRange(new IndexRange(from, to));
+        startRangeRepair(new IndexRange(from, to));
     }
 
     private void insertSegment(ReplacementSegment filled) throws IOException {
@@ -530,7 +530,7 @@ final class MissingLogFetcher {
     }
 
     /** Postpones the segment that is being fetched, so that other segments are repaired first. */
-    private void deferSegment(String reason) {
+    private void postponeSegmentRepair(String reason) {
         if (trimmedOnPeer && !backfilling) {
             replica.onUnrepairable(new IndexRange(nextIndex(), targetRange.to()));
         }

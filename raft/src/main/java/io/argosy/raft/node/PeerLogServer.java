@@ -49,7 +49,7 @@ final class PeerLogServer {
             int wanted = (int) Math.min(entries.size(), request.toIndex() - from + 1);
             return new BulkTransferMessages.LogChunk(
                     raftLog.isPrevTermKnown(from) ? termAt(from - 1) : BulkTransferMessages.LogChunk.TERM_UNKNOWN,
-                    raftLog.segmentStart(Math.min(request.toIndex(), raftLog.lastIndex())),
+                    raftLog.firstIndexOfSegmentContaining(Math.min(request.toIndex(), raftLog.lastIndex())),
                     committed,
                     entries.subList(0, wanted));
         } catch (TrimmedException e) {

@@ -37,11 +37,11 @@ final class PeerSnapshotServer {
 
     private final StateMachine stateMachine;
     private final ReplicaStore store;
-    private Optional<OutgoingSnapshot> current = Optional.empty();
+    private Optional<OutgoingSnapshot> currentSnapshot = Optional.empty();
     private long id;
     private long createdNanos;
     private long lastReadNanos;
-    private volatile long pinnedIndex = NO_PINNED_INDEX;
+    private volatile long logTrimLimitIndex = NO_PINNED_INDEX;
 
     PeerSnapshotServer(StateMachine stateMachine, ReplicaStore store) {
         this.stateMachine = stateMachine;
@@ -52,8 +52,8 @@ final class PeerSnapshotServer {
      * Returns the highest log index that may be trimmed without disrupting a peer that is downloading a snapshot. Such
      * a peer needs the entries that follow the snapshot. May be called from any thread.
      */
-    long pinnedIndex() {
-        return pinnedIndex;
+    long logTrimLimitIndex() {
+        return logTrimLimitIndex;
     }
 
     /**
@@ -62,11 +62,11 @@ final class PeerSnapshotServer {
      * @param nanoClock read again after a snapshot was taken. Verifying a large state can take longer than a snapshot
      *     is kept, so its age counts from then
      */
-    BulkTransferMessages.Response open(LongSupplier nanoClock) {
+    BulkTransferMessages.Response offerRecentOrNewSnapshot(LongSupplier nanoClock) {
         // The log is trimmed past a snapshot that all peers have passed. Such a snapshot is of no use to another peer.
-        if (current.isEmpty()
+        if (currentSnapshot.isEmpty()
                 || nanoClock.getAsLong() - createdNanos > REUSE_WINDOW_NANOS
-                || store.log().firstIndex() - 1 > pinnedIndex) {
+                || store.log().firstIndex() - 1 > logTrimLimitIndex) {
             releaseSnapshot();
             if (!store.log().corruptRanges().isEmpty()) {
                 // A snapshot must contain the correct membership, and a corrupt entry may hide a membership change
@@ -89,7 +89,7 @@ final class PeerSnapshotServer {
         }
         lastReadNanos = nanoClock.getAsLong();
         return new BulkTransferMessages.OpenedSnapshot(
-                id, current.orElseThrow().manifest().encode());
+                id, currentSnapshot.orElseThrow().manifest().encode());
     }
 
     /**
@@ -99,16 +99,16 @@ final class PeerSnapshotServer {
     private boolean takeSnapshot() throws IOException {
         // Block log trimming before taking the snapshot, because the term of the snapshot's last entry must still be in
         // the log afterwards.
-        pinnedIndex = store.log().firstIndex();
+        logTrimLimitIndex = store.log().firstIndex();
         long index = stateMachine.snapshot(store.checkpointDirectory());
         if (index == 0) {
             store.checkpointDirectory(); // This call empties the directory, which deletes the snapshot files.
             return false;
         }
         OutgoingSnapshot taken = store.prepareOutgoingSnapshot(index);
-        current = Optional.of(taken);
+        currentSnapshot = Optional.of(taken);
         id++;
-        pinnedIndex = index;
+        logTrimLimitIndex = index;
         int files = taken.manifest().files().size();
         long bytes = taken.manifest().sizeBytes();
         log.info("took a snapshot for a peer index={} files={} bytes={}", index, files, bytes);
@@ -116,12 +116,12 @@ final class PeerSnapshotServer {
     }
 
     BulkTransferMessages.Response read(BulkTransferMessages.ReadSnapshot request, long nowNanos) {
-        if (current.isEmpty() || request.snapshotId() != id) {
+        if (currentSnapshot.isEmpty() || request.snapshotId() != id) {
             return new Rejected(Reason.GONE, "snapshot " + request.snapshotId() + " no longer exists on this replica");
         }
         lastReadNanos = nowNanos;
         try {
-            ByteBuffer bytes = current.get().read(request.fileIndex(), request.offset(), request.bytes());
+            ByteBuffer bytes = currentSnapshot.get().read(request.fileIndex(), request.offset(), request.bytes());
             return new BulkTransferMessages.SnapshotChunk(bytes, LogEntry.crcOf(bytes));
         } catch (IllegalArgumentException e) {
             return new Rejected(Reason.GONE, String.valueOf(e.getMessage()));
@@ -136,22 +136,24 @@ final class PeerSnapshotServer {
      * called again.
      */
     long step(long nowNanos) {
-        if (current.isPresent() && nowNanos - lastReadNanos > IDLE_TIMEOUT_NANOS) {
+        if (currentSnapshot.isPresent() && nowNanos - lastReadNanos > IDLE_TIMEOUT_NANOS) {
             releaseSnapshot();
         }
-        return current.isPresent() ? Math.max(1, lastReadNanos + IDLE_TIMEOUT_NANOS - nowNanos + 1) : Long.MAX_VALUE;
+        return currentSnapshot.isPresent()
+                ? Math.max(1, lastReadNanos + IDLE_TIMEOUT_NANOS - nowNanos + 1)
+                : Long.MAX_VALUE;
     }
 
     void releaseSnapshot() {
-        pinnedIndex = NO_PINNED_INDEX;
-        if (current.isPresent()) {
+        logTrimLimitIndex = NO_PINNED_INDEX;
+        if (currentSnapshot.isPresent()) {
             try {
-                current.get().close();
+                currentSnapshot.get().close();
             } catch (IOException e) {
                 // Only log the failure, because the next startup deletes leftover snapshot files.
                 log.warn("cannot delete a snapshot", e);
             }
-            current = Optional.empty();
+            currentSnapshot = Optional.empty();
         }
     }
 }

@@ -87,7 +87,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
 
     /** Reads the applied index of the state in a data directory, or 0 if there is no state. */
     public interface AppliedIndexReader {
-        long of(Path directory) throws IOException;
+        long readAppliedIndex(Path directory) throws IOException;
     }
 
     /**
@@ -109,7 +109,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 DiskReplicaStore store =
                         DiskReplicaStore.openWithoutMaintenanceThread(disk, directory, storage, UUID::randomUUID);
                 try {
-                    all.openStores.add(new OpenStore(store, survivor(directory, store, applied.of(directory))));
+                    all.openStores.add(
+                            new OpenStore(store, survivor(directory, store, applied.readAppliedIndex(directory))));
                 } catch (IOException | RuntimeException e) {
                     store.close();
                     throw e;

@@ -74,11 +74,11 @@ final class RaftAdminOperations implements AdminOperations {
                 .thenCompose(found -> joinLearner(id, peerAddress, services, found, members, founding.get()))
                 .exceptionallyCompose(failure -> rejected(
                         Reason.UNREACHABLE,
-                        "cannot reach replica " + id + " at " + peerAddress + " (" + describe(failure)
+                        "cannot reach replica " + id + " at " + peerAddress + " (" + describeFailure(failure)
                                 + "): check that it is running and that this is its peer address"));
     }
 
-    private static String describe(Throwable failure) {
+    private static String describeFailure(Throwable failure) {
         Throwable last = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {

@@ -85,7 +85,7 @@ final class RaftInputRingBuffer {
             };
             append(kind, peer.peer().value(), nowNanos, peer.session());
         } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
-            setValues(read.session(), read.entries().size(), 0, 0, 0, 0);
+            writeValuesToNextSlot(read.session(), read.entries().size(), 0, 0, 0, 0);
             append(Kind.LOG_READ, read.peer().value(), nowNanos);
         } else {
             append(Kind.OTHER, 0, nowNanos, RARE_EVENT_TYPES.indexOf(input.getClass()));
@@ -101,20 +101,21 @@ final class RaftInputRingBuffer {
     }
 
     void recordRole(boolean leading, long term, int leader, long lastIndex, long commitIndex, long nowNanos) {
-        setValues(toBit(leading), term, leader, lastIndex, commitIndex, 0);
+        writeValuesToNextSlot(toBit(leading), term, leader, lastIndex, commitIndex, 0);
         append(Kind.ROLE, 0, nowNanos);
     }
 
     private void recordMessage(int from, RaftMessage message, long nowNanos) {
         if (message instanceof AppendRequest m) {
             int entries = m.entries().size();
-            setValues(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
+            writeValuesToNextSlot(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
             append(Kind.APPEND_REQUEST, from, nowNanos);
         } else if (message instanceof AppendResponse m) {
-            setValues(m.term(), toBit(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
+            writeValuesToNextSlot(
+                    m.term(), toBit(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
             append(Kind.APPEND_RESPONSE, from, nowNanos);
         } else if (message instanceof Heartbeat m) {
-            setValues(
+            writeValuesToNextSlot(
                     m.term(),
                     m.commitIndex(),
                     m.readRound(),
@@ -124,20 +125,22 @@ final class RaftInputRingBuffer {
             append(Kind.HEARTBEAT, from, nowNanos);
         } else if (message instanceof HeartbeatResponse m) {
             long diskSlow = toBit(m.diskSlow());
-            setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.logCompleteFromIndex());
+            writeValuesToNextSlot(
+                    m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.logCompleteFromIndex());
             append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
         } else if (message instanceof VoteRequest m) {
             long reason = m.leadershipTransfer() ? 1 : m.leaderLost() ? 2 : 0;
-            setValues(m.term(), m.lastIndex(), m.lastTerm(), toBit(m.preVote()), reason, toBit(m.backfilling()));
+            writeValuesToNextSlot(
+                    m.term(), m.lastIndex(), m.lastTerm(), toBit(m.preVote()), reason, toBit(m.backfilling()));
             append(Kind.VOTE_REQUEST, from, nowNanos);
         } else if (message instanceof VoteResponse m) {
             int rejection = m.rejection().ordinal();
-            setValues(m.term(), toBit(m.granted()), toBit(m.preVote()), rejection, 0, 0);
+            writeValuesToNextSlot(m.term(), toBit(m.granted()), toBit(m.preVote()), rejection, 0, 0);
             append(Kind.VOTE_RESPONSE, from, nowNanos);
         } else if (message instanceof TimeoutNow m) {
             append(Kind.TIMEOUT_NOW, from, nowNanos, m.term());
         } else if (message instanceof SnapshotOffer m) {
-            setValues(m.term(), m.prevIndex(), m.prevTerm(), 0, 0, 0);
+            writeValuesToNextSlot(m.term(), m.prevIndex(), m.prevTerm(), 0, 0, 0);
             append(Kind.SNAPSHOT_OFFER, from, nowNanos);
         } else if (message instanceof LeaderResigned m) {
             append(Kind.LEADER_RESIGNED, from, nowNanos, m.term());
@@ -154,7 +157,7 @@ final class RaftInputRingBuffer {
      * Writes the six numbers that describe an event loop input into the next slot of the ring buffer. The caller must
      * then call {@code append} to complete the slot.
      */
-    private void setValues(long a, long b, long c, long d, long e, long f) {
+    private void writeValuesToNextSlot(long a, long b, long c, long d, long e, long f) {
         int at = (int) (count % CAPACITY) * LONGS_PER_INPUT;
         buffer[at + 2] = a;
         buffer[at + 3] = b;
@@ -165,7 +168,7 @@ final class RaftInputRingBuffer {
     }
 
     private void append(Kind kind, int from, long nowNanos, long onlyValue) {
-        setValues(onlyValue, 0, 0, 0, 0, 0);
+        writeValuesToNextSlot(onlyValue, 0, 0, 0, 0, 0);
         append(kind, from, nowNanos);
     }
 

@@ -72,9 +72,9 @@ final class RaftLogWriter implements SteppedWorker {
      * The disk operations that remain to be done for the current batch of write requests. An operation that fails
      * because the disk is full stays at the head and is retried.
      */
-    private final ArrayDeque<DiskAction> writes = new ArrayDeque<>();
+    private final ArrayDeque<DiskAction> remainingBatchDiskActions = new ArrayDeque<>();
     /** The write requests that are currently being made durable together, with one append and one fsync. */
-    private List<PersistRequest> requests = List.of();
+    private List<PersistRequest> currentBatchRequests = List.of();
 
     private long batchBytes;
 
@@ -100,7 +100,7 @@ final class RaftLogWriter implements SteppedWorker {
     private volatile boolean leader;
 
     /** Whether this Raft group is configured for asynchronous flush, which acknowledges entries before fsync (D3). */
-    private volatile boolean asyncFlush;
+    private volatile boolean asyncFlushConfigured;
     /**
      * Whether asynchronous flush is currently in effect. A change of the requested mode, {@code async}, is copied here
      * at the start of the next batch of writes.
@@ -189,7 +189,7 @@ final class RaftLogWriter implements SteppedWorker {
 
     /** Sets whether entries are acknowledged before they are fsynced, from the next batch of writes on. */
     void setAsyncFlush(boolean wanted) {
-        asyncFlush = wanted;
+        asyncFlushConfigured = wanted;
     }
 
     /**
@@ -238,7 +238,7 @@ final class RaftLogWriter implements SteppedWorker {
      * Returns the reason for rejecting a proposal of this size, or empty if there is enough disk space for it. A
      * command that frees space may exceed the log's size limit.
      *
-     * @param makesRoom the result of {@link io.argosy.raft.StateMachine#freesSpace} for the command
+     * @param makesRoom the result of {@link io.argosy.raft.StateMachine#isCommandRequiredForLogTrim} for the command
      */
     Optional<String> proposalRejectionReason(long proposedBytes, boolean makesRoom) {
         if (diskFull) {
@@ -279,7 +279,7 @@ final class RaftLogWriter implements SteppedWorker {
         }
         if (draining) {
             sync();
-            while (!writes.isEmpty() && !stopped) {
+            while (!remainingBatchDiskActions.isEmpty() && !stopped) {
                 performWrites();
             }
             return WORKER_STOPPED;
@@ -302,7 +302,7 @@ final class RaftLogWriter implements SteppedWorker {
 
     /** Selects the work for the next {@link #performWork}. Returns false if there is none. */
     boolean selectWork() {
-        if (writes.isEmpty() && nextTask == null) {
+        if (remainingBatchDiskActions.isEmpty() && nextTask == null) {
             drainQueue();
             nextTask = dequeuedTasks.poll();
             if (nextTask instanceof WriterTask.Write write) {
@@ -316,7 +316,7 @@ final class RaftLogWriter implements SteppedWorker {
                 onIoStart();
             }
         }
-        return !writes.isEmpty() || nextTask != null;
+        return !remainingBatchDiskActions.isEmpty() || nextTask != null;
     }
 
     /**
@@ -354,35 +354,35 @@ final class RaftLogWriter implements SteppedWorker {
 
     /** Combines the write with those queued directly after it, so that they share one append and one fsync. */
     private void gatherBatch(WriterTask.Write first) {
-        requests = new ArrayList<>();
+        currentBatchRequests = new ArrayList<>();
         batchBytes = first.sizeBytes;
-        requests.add(first.request);
+        currentBatchRequests.add(first.request);
         while (batchBytes < BATCH_BYTES_MAX && dequeuedTasks.peek() instanceof WriterTask.Write next) {
             dequeuedTasks.remove();
-            requests.add(next.request);
+            currentBatchRequests.add(next.request);
             batchBytes += next.sizeBytes;
         }
         // Write the newest term and vote of the batch before any entries, so that a term is durable before its entries
         // are (R5). Persisting a vote earlier than necessary is harmless.
         Optional<HardState> hardState = Optional.empty();
-        for (PersistRequest request : requests) {
+        for (PersistRequest request : currentBatchRequests) {
             hardState = request.hardState().isPresent() ? request.hardState() : hardState;
         }
         if (hardState.isPresent()) {
             HardState toSave = hardState.get();
-            writes.add(() -> store.saveHardState(toSave));
+            remainingBatchDiskActions.add(() -> store.saveHardState(toSave));
         }
-        if (asyncFlush != asyncFlushActive) {
-            boolean allowed = asyncFlush;
+        if (asyncFlushConfigured != asyncFlushActive) {
+            boolean allowed = asyncFlushConfigured;
             asyncFlushActive = allowed;
-            writes.add(() -> store.allowUnsyncedAcks(allowed));
+            remainingBatchDiskActions.add(() -> store.allowUnsyncedAcks(allowed));
         }
-        List<LogEntry> entries = merge(requests);
+        List<LogEntry> entries = mergeRequestEntries(currentBatchRequests);
         if (!entries.isEmpty()) {
             raftLog.allowDirectIo(!leader);
-            writes.add(() -> raftLog.append(entries));
+            remainingBatchDiskActions.add(() -> raftLog.append(entries));
             if (!asyncFlushActive) {
-                writes.add(raftLog::sync);
+                remainingBatchDiskActions.add(raftLog::sync);
             } else {
                 if (unsyncedBytes == 0) {
                     nextSyncNanos = nanoClock.getAsLong() + BACKGROUND_FSYNC_INTERVAL_NANOS;
@@ -397,14 +397,15 @@ final class RaftLogWriter implements SteppedWorker {
         queuedBytes.addAndGet(-batchBytes);
         // Publish the sequence number of the last durable write before sending the messages that waited for it. A
         // peer's response may reach the event loop immediately, and the loop must then know that the write is durable.
-        persistedSequence = requests.get(requests.size() - 1).sequence();
-        for (PersistRequest request : requests) {
+        persistedSequence =
+                currentBatchRequests.get(currentBatchRequests.size() - 1).sequence();
+        for (PersistRequest request : currentBatchRequests) {
             for (OutboundMessage outbound : request.sendAfterDurable()) {
                 transport.send(outbound.to(), outbound.message());
             }
         }
         listener.onPersisted();
-        requests = List.of();
+        currentBatchRequests = List.of();
         long now = nanoClock.getAsLong();
         if (syncIsDue(now)) {
             sync();
@@ -415,7 +416,7 @@ final class RaftLogWriter implements SteppedWorker {
     }
 
     /** Merges the entries of all requests, omitting those that a later request truncates. */
-    private List<LogEntry> merge(List<PersistRequest> requests) {
+    private List<LogEntry> mergeRequestEntries(List<PersistRequest> requests) {
         if (requests.size() == 1 && requests.get(0).truncateFrom().isEmpty()) {
             return requests.get(0).entries();
         }
@@ -429,7 +430,7 @@ final class RaftLogWriter implements SteppedWorker {
                     merged.remove(merged.size() - 1);
                 }
                 if (from <= lastIndex) {
-                    writes.add(() -> raftLog.truncateFrom(from, prevTerm));
+                    remainingBatchDiskActions.add(() -> raftLog.truncateFrom(from, prevTerm));
                     lastIndex = from - 1;
                 }
             }
@@ -445,7 +446,7 @@ final class RaftLogWriter implements SteppedWorker {
      */
     private boolean performWrites() {
         while (!stopped) {
-            DiskAction write = writes.peek();
+            DiskAction write = remainingBatchDiskActions.peek();
             if (write == null) {
                 currentIoStartNanos = 0;
                 return true;
@@ -456,7 +457,7 @@ final class RaftLogWriter implements SteppedWorker {
                 long begun = diskFull ? currentIoStartNanos : onIoStart();
                 write.run();
                 onIoEnd(begun);
-                writes.remove();
+                remainingBatchDiskActions.remove();
                 if (diskFull) {
                     log.warn("disk has free space again, log writes resume directory={}", config.dataDir());
                     diskFull = false;
@@ -476,7 +477,7 @@ final class RaftLogWriter implements SteppedWorker {
                     // Stopping is safe, because the unwritten entries were not acknowledged.
                     stopped = true;
                 } else {
-                    sendQueuedVotes();
+                    sendVoteResponsesDespiteFullDisk();
                 }
                 return false;
             } catch (IOException e) {
@@ -498,7 +499,7 @@ final class RaftLogWriter implements SteppedWorker {
      * Sends the queued vote responses even though the disk is full. A vote requires only a write to the term and vote
      * file, whose space is preallocated.
      */
-    private void sendQueuedVotes() {
+    private void sendVoteResponsesDespiteFullDisk() {
         List<WriterTask> waiting = new ArrayList<>(dequeuedTasks);
         for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {
             waiting.add(task);
@@ -563,7 +564,7 @@ final class RaftLogWriter implements SteppedWorker {
     private void sync() {
         if (unsyncedBytes > 0) {
             unsyncedBytes = 0;
-            writes.add(raftLog::sync);
+            remainingBatchDiskActions.add(raftLog::sync);
         }
     }
 

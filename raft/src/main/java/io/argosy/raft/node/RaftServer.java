@@ -106,7 +106,7 @@ public final class RaftServer implements RaftNode {
         this.transport = transport;
         this.environment = environment;
         this.readExecutor =
-                Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
+                Executors.newFixedThreadPool(config.limits().readerThreads(), task -> newNamedThread("reader", task));
         this.loop = new CallerRunsWorker(
                 loopSignal, environment.nanoClock(), config.timing().tick().toNanos());
         var lanes =
@@ -118,13 +118,13 @@ public final class RaftServer implements RaftNode {
         replica.start();
         start(WRITER_THREAD, writerSignal, replica.writer());
         start(APPLIER_THREAD, applierSignal, replica.applier());
-        start(BULK_TRANSFER_THREAD, bulkTransferSignal, replica.bulk());
+        start(BULK_TRANSFER_THREAD, bulkTransferSignal, replica.bulkTransferWorker());
         loop.setWorker(replica);
         start(ReplicaEventLoop.LOOP_THREAD, loopSignal, loop);
     }
 
     private void start(String name, WorkerThreadSignal signal, SteppedWorker lane) {
-        Thread thread = thread(name, () -> {
+        Thread thread = newNamedThread(name, () -> {
             try {
                 signal.runWorker(lane);
             } catch (Throwable e) {
@@ -148,7 +148,7 @@ public final class RaftServer implements RaftNode {
      */
     private void startHaltWatchdog(Throwable cause) {
         Thread thread = Thread.currentThread();
-        Thread bound = thread("last-words", () -> {
+        Thread bound = newNamedThread("last-words", () -> {
             try {
                 thread.join(HALT_DELAY_MILLIS);
                 if (thread.isAlive()) {
@@ -163,12 +163,12 @@ public final class RaftServer implements RaftNode {
     }
 
     private void closeTransport() {
-        Thread silence = thread("silence", transport::close);
+        Thread silence = newNamedThread("silence", transport::close);
         silence.setDaemon(true);
         silence.start();
     }
 
-    private Thread thread(String name, Runnable body) {
+    private Thread newNamedThread(String name, Runnable body) {
         Thread thread = environment.threads().newThread(body);
         thread.setName("raft-" + name + "-" + config.groupName() + "-" + config.self());
         return thread;
@@ -207,12 +207,12 @@ public final class RaftServer implements RaftNode {
 
     @Override
     public void scrub(long bytesPerSecond) {
-        replica.bulk().scrub(bytesPerSecond);
+        replica.bulkTransferWorker().scrub(bytesPerSecond);
     }
 
     @Override
     public ScrubStatus scrubStatus() {
-        return replica.bulk().scrubStatus();
+        return replica.bulkTransferWorker().scrubStatus();
     }
 
     @Override
@@ -287,7 +287,7 @@ public final class RaftServer implements RaftNode {
         }
         replica.stepDownAndStop();
         boolean ended = joinThreads(ReplicaEventLoop.LOOP_THREAD, THREAD_JOIN_TIMEOUT_MILLIS);
-        replica.bulk().stop();
+        replica.bulkTransferWorker().stop();
         ended &= joinThreads(BULK_TRANSFER_THREAD, THREAD_JOIN_TIMEOUT_MILLIS);
         replica.writer().drainAndStop();
         ended &= joinThreads(WRITER_THREAD, THREAD_JOIN_TIMEOUT_MILLIS);

@@ -8,8 +8,8 @@ final class RecentMaximum {
     private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
 
     private long periodStartNanos;
-    private long currentNanos;
-    private long previousNanos;
+    private long currentPeriodMaxNanos;
+    private long previousPeriodMaxNanos;
 
     RecentMaximum(long nowNanos) {
         periodStartNanos = nowNanos;
@@ -18,13 +18,14 @@ final class RecentMaximum {
     void record(long durationNanos, long nowNanos) {
         if (nowNanos - periodStartNanos >= PERIOD_NANOS) {
             periodStartNanos = nowNanos;
-            previousNanos = currentNanos;
-            currentNanos = 0;
+            previousPeriodMaxNanos = currentPeriodMaxNanos;
+            currentPeriodMaxNanos = 0;
         }
-        currentNanos = Math.max(currentNanos, durationNanos);
+        currentPeriodMaxNanos = Math.max(currentPeriodMaxNanos, durationNanos);
     }
 
-    long millis() {
-        return Duration.ofNanos(Math.max(currentNanos, previousNanos)).toMillis();
+    long maximumMillis() {
+        return Duration.ofNanos(Math.max(currentPeriodMaxNanos, previousPeriodMaxNanos))
+                .toMillis();
     }
 }

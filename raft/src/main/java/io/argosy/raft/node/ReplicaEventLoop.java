@@ -96,16 +96,16 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final long electionMinNanos;
 
     private final RaftCore core;
-    private final LogTailCache tail;
-    private final CacheEvictionAgeTracker cacheAges;
+    private final LogTailCache tailCache;
+    private final CacheEvictionAgeTracker cacheEvictionAgeTracker;
     private final RaftLogWriter writer;
     private final LogApplier applier;
     private final Executor readExecutor;
-    private final CommittedLogReader reads;
+    private final CommittedLogReader committedLogReader;
     private final GroupBootstrapper bootstrapper;
-    private final BulkTransferWorker bulk;
+    private final BulkTransferWorker bulkTransferWorker;
     private final WakeupSignal wake;
-    private final PendingAdminRequests requests;
+    private final PendingAdminRequests pendingAdminRequests;
     private final RaftAdminOperations adminOperations;
 
     // The queue of inputs for the event loop. The counters below it limit how many proposals and peer messages may be
@@ -119,7 +119,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     // The following fields are accessed only by the thread that runs the event loop.
     private final Map<Long, CompletableFuture<Long>> waitingReads = new HashMap<>();
-    private final RaftInputRingBuffer inputs = new RaftInputRingBuffer();
+    private final RaftInputRingBuffer recentInputHistory = new RaftInputRingBuffer();
     private final DiagnosticBundleWriter diagnostics;
     private long lastReadContext;
     private long persistedSequence;
@@ -127,7 +127,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private long nextTickNanos;
     private final RecentMaximum longestWrite;
     /** How late the ticks were. A JVM pause delays them, and so does an idle loop, by up to {@link #idleNanosMax}. */
-    private final RecentMaximum longestPause;
+    private final RecentMaximum longestTickDelay;
 
     private boolean stopping;
     private boolean flushModeMismatch;
@@ -245,11 +245,12 @@ final class ReplicaEventLoop implements SteppedWorker {
                 now);
         this.nextTickNanos = now + tickNanos;
         this.longestWrite = new RecentMaximum(now);
-        this.longestPause = new RecentMaximum(now);
+        this.longestTickDelay = new RecentMaximum(now);
         this.appliedIndex = durablyApplied;
-        this.tail = new LogTailCache(limits.tailCacheBytes());
-        this.cacheAges = new CacheEvictionAgeTracker(now);
-        this.applier = new LogApplier(stateMachine, durablyApplied, tail, raftLog, this::onCorruption, lanes.applier());
+        this.tailCache = new LogTailCache(limits.tailCacheBytes());
+        this.cacheEvictionAgeTracker = new CacheEvictionAgeTracker(now);
+        this.applier =
+                new LogApplier(stateMachine, durablyApplied, tailCache, raftLog, this::onCorruption, lanes.applier());
         this.writer = new RaftLogWriter(
                 config, disk, store, transport, environment.nanoClock(), new WriterCallbacks(), lanes.writer());
         membership.ifPresent(this::applyFlushMode);
@@ -262,16 +263,18 @@ final class ReplicaEventLoop implements SteppedWorker {
                     restored.hardState().term(),
                     restored.lastIndex());
         }
-        this.reads = new CommittedLogReader(tail, raftLog, readExecutor, applier::targetIndex, this::onCorruption);
+        this.committedLogReader =
+                new CommittedLogReader(tailCache, raftLog, readExecutor, applier::targetIndex, this::onCorruption);
         this.bootstrapper = new GroupBootstrapper(
                 config,
                 transport,
                 environment.uuids(),
                 this::describe,
                 (group, members) -> joinGroup(group, members, 0));
-        this.requests = new PendingAdminRequests(core, 2 * timing.electionMax().toNanos());
+        this.pendingAdminRequests =
+                new PendingAdminRequests(core, 2 * timing.electionMax().toNanos());
         this.adminOperations = new RaftAdminOperations(config, store, transport, this::status, this::enqueue);
-        this.bulk = new BulkTransferWorker(
+        this.bulkTransferWorker = new BulkTransferWorker(
                 store,
                 stateMachine,
                 transport,
@@ -306,7 +309,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         for (RaftStatus.CorruptRange damage : raftLog.corruptRanges()) {
             completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
         }
-        core.setLogRange(completeFrom, stateMachine.firstNeededIndex());
+        core.setAvailableAndNeededLogStart(completeFrom, stateMachine.firstNeededIndex());
     }
 
     private List<LostEntryRange> corruptRanges() {
@@ -316,7 +319,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 .map(damage -> new LostEntryRange(
                         damage.fromIndex(),
                         damage.toIndex(),
-                        raftLog.termKnown(damage.fromIndex()) && raftLog.termKnown(damage.toIndex()),
+                        raftLog.isTermKnown(damage.fromIndex()) && raftLog.isTermKnown(damage.toIndex()),
                         raftLog.hasPossiblyTornRanges(damage.fromIndex())
                                 && raftLog.hasPossiblyTornRanges(damage.toIndex())))
                 .toList();
@@ -348,7 +351,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
         @Override
         public void runOnWriter(RaftLogWriter.DiskAction action, Runnable done) {
-            writer.submitStoreChange(action, () -> bulk.enqueue(done::run));
+            writer.submitStoreChange(action, () -> bulkTransferWorker.enqueue(done::run));
         }
 
         @Override
@@ -389,7 +392,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** Starts the network transport to the peers. The event loop and its workers may start running after this call. */
     void start() {
         transport.start(new TransportListener());
-        bulk.scheduleLogRepairCheck();
+        bulkTransferWorker.scheduleLogRepairCheck();
         membership.ifPresent(transport::joinGroup);
         if (membership.isEmpty()) {
             log.info(
@@ -416,8 +419,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         return writer;
     }
 
-    BulkTransferWorker bulk() {
-        return bulk;
+    BulkTransferWorker bulkTransferWorker() {
+        return bulkTransferWorker;
     }
 
     LogApplier applier() {
@@ -437,9 +440,10 @@ final class ReplicaEventLoop implements SteppedWorker {
             listener.accept(new ProposeResult.NotLeader(seen.leader().filter(l -> !l.equals(self))));
             return;
         }
-        Optional<String> full = stateMachine.hasSpace()
+        Optional<String> full = stateMachine.hasFreeDiskSpace()
                 ? writer.proposalRejectionReason(
-                        LogEntry.HEADER_BYTES + bytes + inboxProposalBytes.get(), stateMachine.freesSpace(payload))
+                        LogEntry.HEADER_BYTES + bytes + inboxProposalBytes.get(),
+                        stateMachine.isCommandRequiredForLogTrim(payload))
                 : Optional.of("disk full: the state cannot be written");
         if (full.isPresent()) {
             listener.accept(new ProposeResult.Busy(full.get()));
@@ -499,7 +503,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 writer.oldestPendingNanos(environment.nanoClock().getAsLong()) > electionMinNanos,
                 isOutOfSpace(),
                 isBackfilling(),
-                bulk.progress(),
+                bulkTransferWorker.progress(),
                 failure);
     }
 
@@ -516,7 +520,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     LogReader log() {
-        return reads;
+        return committedLogReader;
     }
 
     /**
@@ -524,7 +528,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * application has reported that it rejects writes (R35).
      */
     private boolean isOutOfSpace() {
-        return writer.isFull() || rejectsWrites || !stateMachine.hasSpace();
+        return writer.isFull() || rejectsWrites || !stateMachine.hasFreeDiskSpace();
     }
 
     /** Returns whether the log lacks older entries that the state machine still needs to read (D2). */
@@ -554,7 +558,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * or is down. A peer that returns too late gets a new snapshot.
      */
     private long indexPinnedBySnapshot() {
-        long pinned = bulk.indexPinnedBySnapshot();
+        long pinned = bulkTransferWorker.indexPinnedBySnapshot();
         RaftStatus now = status();
         boolean passed = now.isLeader()
                 && now.peers().stream().allMatch(peer -> peer.unresponsive() || peer.matchIndex() > pinned);
@@ -583,7 +587,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (!groupName.equals(config.groupName())) {
             response.completeExceptionally(new IllegalStateException(
                     "replica " + self + " is configured for group " + config.groupName() + ", not " + groupName));
-        } else if (adopted.hasStoreMismatch(self, store.storeUuid())) {
+        } else if (adopted.isMemberWithDifferentStoreUuid(self, store.storeUuid())) {
             response.completeExceptionally(new IllegalStateException("replica " + self + " is store "
                     + store.storeUuid() + ", and its id belongs to another store in " + adopted));
         } else {
@@ -628,7 +632,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         @Override
         public CompletableFuture<BulkTransferMessages.Response> onBulkRequest(
                 ReplicaId from, BulkTransferMessages.Request request) {
-            return bulk.serve(from, request);
+            return bulkTransferWorker.serve(from, request);
         }
 
         @Override
@@ -680,8 +684,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             // Report finished disk writes to RaftCore before each input. Otherwise a peer's response could be processed
             // before RaftCore learns of the local write that preceded the request.
             pollWriterAndApplierProgress(now);
-            inputs.recordInput(input, now);
-            step(input, now);
+            recentInputHistory.recordInput(input, now);
+            handleEvent(input, now);
             if (++taken == INPUTS_PER_STEP_MAX) {
                 break;
             }
@@ -692,7 +696,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             core.tick(now);
             long writeNanos = writer.oldestPendingNanos(now);
             longestWrite.record(writeNanos, now);
-            longestPause.record(now - nextTickNanos, now);
+            longestTickDelay.record(now - nextTickNanos, now);
             core.onDiskLatency(writeNanos, now);
             core.setDiskFull(isOutOfSpace() || transport.isLocalClockSkewed() || remainingDrainNanos(now) > 0);
             evictOldEntries(now);
@@ -701,7 +705,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (core.hasEffects()) {
             performEffects(core.takeEffects());
         }
-        requests.completeFinishedRequests(now);
+        pendingAdminRequests.completeFinishedRequests(now);
         if (ticked) {
             coreSnapshot = captureCoreSnapshot();
         }
@@ -717,8 +721,8 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void evictOldEntries(long now) {
-        long old = Math.min(cacheAges.evictableUpTo(core.lastIndex(), now), core.durableIndex());
-        tail.dropUpTo(old);
+        long old = Math.min(cacheEvictionAgeTracker.evictableUpTo(core.lastIndex(), now), core.durableIndex());
+        tailCache.dropUpTo(old);
         core.evictUpTo(old);
     }
 
@@ -726,7 +730,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         long persisted = writer.persistedSequence();
         if (persisted != persistedSequence) {
             persistedSequence = persisted;
-            inputs.recordPersisted(persisted, now);
+            recentInputHistory.recordPersisted(persisted, now);
             core.onPersisted(persisted);
             deferredSnapshot.ifPresent(this::maybeInstallSnapshot);
         }
@@ -735,7 +739,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         // snapshot's, which is beyond the entries that RaftCore knows.
         if (applied != appliedIndex && !core.isInstallingSnapshot()) {
             appliedIndex = applied;
-            inputs.recordApplied(applied, now);
+            recentInputHistory.recordApplied(applied, now);
             core.onApplied(applied);
             for (var window = applier.pollAppliedEntriesHash();
                     window.isPresent();
@@ -749,7 +753,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    private void step(RaftLoopEvent input, long now) {
+    private void handleEvent(RaftLoopEvent input, long now) {
         if (input instanceof RaftProposal proposal) {
             inboxProposals.decrementAndGet();
             inboxProposalBytes.addAndGet(-proposal.sizeBytes);
@@ -795,7 +799,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void handleRareEvent(RaftLoopEvent.RareEvent input, long now) {
         if (input instanceof RaftLoopEvent.Adopted adopted) {
             if (membership.isEmpty()) {
-                core.onJoined(adopted.membership(), now);
+                core.onJoinedGroup(adopted.membership(), now);
                 applyFlushMode(adopted.membership());
                 onReconfigured(adopted.membership());
                 log.info(
@@ -818,7 +822,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                         raftLog.corruptRanges().size());
             }
             notifyCoreOfLogState();
-            bulk.scheduleLogRepairCheck();
+            bulkTransferWorker.scheduleLogRepairCheck();
         } else if (input instanceof RaftLoopEvent.LogRepaired) {
             core.onEntriesPrepended(raftLog.firstIndex(), raftLog.terms());
             notifyCoreOfLogState();
@@ -847,11 +851,11 @@ final class ReplicaEventLoop implements SteppedWorker {
         } else if (input instanceof RaftLoopEvent.SnapshotTakenOver taken) {
             onSnapshotInstalled(taken.manifest(), taken.keepsLog());
         } else if (input instanceof RaftLoopEvent.Change change) {
-            requests.track(core.changeMembership(change.change(), now), change.response(), now);
+            pendingAdminRequests.track(core.changeMembership(change.change(), now), change.response(), now);
         } else if (input instanceof RaftLoopEvent.Judge asked) {
-            requests.track(core.validate(asked.change(), now), asked.response(), now);
+            pendingAdminRequests.track(core.validateMembershipChange(asked.change(), now), asked.response(), now);
         } else if (input instanceof RaftLoopEvent.Transfer asked) {
-            requests.track(core.transferLeadership(asked.to(), now), asked.response(), now);
+            pendingAdminRequests.track(core.transferLeadership(asked.to(), now), asked.response(), now);
         } else if (input instanceof RaftLoopEvent.Close) {
             core.resign();
             stopping = true;
@@ -916,12 +920,12 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
         if (install == RaftCore.SnapshotAction.NO) {
             log.info("a snapshot is no longer needed index={}", manifest.index());
-            bulk.discardSnapshot();
+            bulkTransferWorker.discardSnapshot();
             return;
         }
         log.info("installing a snapshot index={} term={} install={}", manifest.index(), manifest.term(), install);
         boolean keepsLog = install == RaftCore.SnapshotAction.STATE_ONLY;
-        bulk.publishSnapshot(
+        bulkTransferWorker.markSnapshotReadyToInstall(
                 keepsLog,
                 () -> applier.restore(
                         store.snapshotDirectory(),
@@ -932,16 +936,16 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void onSnapshotInstalled(SnapshotManifest manifest, boolean keepsLog) {
         stateMachineDataLost = false;
         if (keepsLog) {
-            core.onStateInstalled(manifest.index());
+            core.onSnapshotInstalledKeepingLog(manifest.index());
             notifyCoreOfLogState();
         } else {
-            tail.resetAfter(manifest.index());
-            core.onSnapshotInstalled(manifest.index(), manifest.term(), manifest.config());
+            tailCache.resetAfter(manifest.index());
+            core.onSnapshotInstalled(manifest.index(), manifest.term(), manifest.membership());
         }
         applier.applyUpTo(manifest.index(), true);
         notifyCoreOfLogRange();
         appliedIndex = manifest.index();
-        bulk.onSnapshotInstalled();
+        bulkTransferWorker.onSnapshotInstalled();
         coreSnapshot = captureCoreSnapshot();
         log.info(
                 "a snapshot is installed, the log continues after it index={} term={} replica={}",
@@ -961,9 +965,9 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (effects.persist().isPresent()) {
             PersistRequest persist = effects.persist().get();
             if (persist.truncateFrom().isPresent()) {
-                tail.truncateFrom(persist.truncateFrom().getAsLong());
+                tailCache.truncateFrom(persist.truncateFrom().getAsLong());
             }
-            tail.add(persist.entries(), core.durableIndex());
+            tailCache.add(persist.entries(), core.durableIndex());
             persist.hardState().ifPresent(this::logLostEntries);
             writer.setLeader(core.role() == RaftRole.LEADER);
             writer.persist(persist);
@@ -991,7 +995,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         for (RaftOutput.LogRead read : effects.logReads()) {
             readForFollower(read);
         }
-        effects.snapshotSource().ifPresent(bulk::fetchSnapshot);
+        effects.snapshotSource().ifPresent(bulkTransferWorker::fetchSnapshot);
     }
 
     private void logLostEntries(HardState next) {
@@ -1010,14 +1014,15 @@ final class ReplicaEventLoop implements SteppedWorker {
         highestLogEnd = next.highestLogEnd();
     }
 
-    private void applyFlushMode(Membership inForce) {
-        writer.setAsyncFlush(inForce.usesAsyncFlush());
-        if (!flushModeMismatch && inForce.flush() != config.storage().flush()) {
+    private void applyFlushMode(Membership effectiveMembership) {
+        writer.setAsyncFlush(effectiveMembership.usesAsyncFlush());
+        if (!flushModeMismatch
+                && effectiveMembership.flush() != config.storage().flush()) {
             flushModeMismatch = true;
             log.warn(
                     "the group's flush mode is {}, but this replica is configured with {}: the group's mode"
                             + " applies, change it with 'argosy raft flush' replica={}",
-                    inForce.flush(),
+                    effectiveMembership.flush(),
                     config.storage().flush(),
                     self);
         }
@@ -1041,23 +1046,24 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    private void onReconfigured(Membership inForce) {
-        if (membership.filter(inForce::equals).isPresent()) {
+    private void onReconfigured(Membership effectiveMembership) {
+        if (membership.filter(effectiveMembership::equals).isPresent()) {
             return;
         }
-        membership = Optional.of(inForce);
-        voter = isVoterIn(inForce);
-        transport.joinGroup(inForce);
+        membership = Optional.of(effectiveMembership);
+        voter = isVoterIn(effectiveMembership);
+        transport.joinGroup(effectiveMembership);
         log.info(
                 "membership voters={} learners={} replica={} group={}",
-                inForce.voters(),
-                inForce.learners(),
+                effectiveMembership.voters(),
+                effectiveMembership.learners(),
                 self,
                 config.groupName());
     }
 
-    private boolean isVoterIn(Membership inForce) {
-        return inForce.voter(self)
+    private boolean isVoterIn(Membership effectiveMembership) {
+        return effectiveMembership
+                .voter(self)
                 .filter(member -> member.hasStoreUuid(store.storeUuid()))
                 .isPresent();
     }
@@ -1068,8 +1074,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                     "{} reason={} longestWriteMs={} longestPauseMs={} replica={} group={}",
                     reason.isStepDown() ? "stepped down" : "started an election",
                     reason.label(),
-                    longestWrite.millis(),
-                    longestPause.millis(),
+                    longestWrite.maximumMillis(),
+                    longestTickDelay.maximumMillis(),
                     self,
                     config.groupName());
         }
@@ -1082,7 +1088,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 config.groupName(),
                 core.lastIndex(),
                 core.commitIndex());
-        inputs.recordRole(
+        recentInputHistory.recordRole(
                 change.role() == RaftRole.LEADER,
                 change.term(),
                 change.leader().map(ReplicaId::value).orElse(0),
@@ -1100,7 +1106,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void readForFollower(RaftOutput.LogRead read) {
         long durable = core.durableIndex();
         long from = read.fromIndex();
-        List<LogEntry> run = tail.slice(from, core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
+        List<LogEntry> run = tailCache.slice(from, core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
         if (!run.isEmpty()) {
             core.onLogRead(read.peer(), read.session(), run);
             return;
@@ -1109,7 +1115,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             readExecutor.execute(() -> {
                 List<LogEntry> entries = List.of();
                 try {
-                    entries = reads.readFromDisk(from, durable, read.bytesMax());
+                    entries = committedLogReader.readFromDisk(from, durable, read.bytesMax());
                 } catch (RuntimeException e) {
                     log.warn("cannot read entries for a follower peer={} fromIndex={}", read.peer(), from, e);
                 }
@@ -1154,14 +1160,14 @@ final class ReplicaEventLoop implements SteppedWorker {
             }
             openReads = List.copyOf(waitingReads.values());
             waitingReads.clear();
-            openRequests = requests.removeAll();
+            openRequests = pendingAdminRequests.removeAll();
         }
-        late.forEach(this::reject);
+        late.forEach(this::rejectEvent);
         openReads.forEach(response -> response.completeExceptionally(notLeaderException()));
         openRequests.forEach(response -> response.complete(new RaftAdminResult.Unknown()));
     }
 
-    private void reject(RaftLoopEvent input) {
+    private void rejectEvent(RaftLoopEvent input) {
         if (input instanceof RaftProposal proposal) {
             proposal.listener.accept(new ProposeResult.NotLeader(Optional.empty()));
         } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
@@ -1181,31 +1187,31 @@ final class ReplicaEventLoop implements SteppedWorker {
     /**
      * Stops the replica after a worker has thrown. Returns false if it had already stopped.
      *
-     * @param lane the name of the worker
+     * @param threadName the name of the worker
      */
-    boolean fail(String lane, Throwable cause) {
+    boolean fail(String threadName, Throwable cause) {
         boolean first = failed.compareAndSet(false, true);
         if (first) {
-            stop(lane, cause);
+            stop(threadName, cause);
         }
-        if (lane.equals(LOOP_THREAD)) {
+        if (threadName.equals(LOOP_THREAD)) {
             loopEnded = true;
             rejectQueuedEvents();
         }
         return first;
     }
 
-    private void stop(String lane, Throwable cause) {
+    private void stop(String threadName, Throwable cause) {
         boolean disk = cause instanceof DiskFailure || cause instanceof IOException;
         // Write diagnostic files unless the cause is a disk failure, because a failed disk must not be written to again
         // (R30).
-        String bundle = disk ? "none" : diagnosticText(lane, cause);
-        failure = Optional.of(lane + ": " + cause + (disk ? "" : "; evidence: " + bundle));
+        String bundle = disk ? "none" : diagnosticText(threadName, cause);
+        failure = Optional.of(threadName + ": " + cause + (disk ? "" : "; evidence: " + bundle));
         log.error(
                 "replica is stopping because it cannot continue safely replica={} group={} thread={} evidence={}",
                 self,
                 config.groupName(),
-                lane,
+                threadName,
                 bundle,
                 cause);
         clearLeader();
@@ -1239,11 +1245,11 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void stopWorkers() {
         writer.stop();
         applier.stop();
-        bulk.stop();
+        bulkTransferWorker.stop();
         wake.signal();
     }
 
-    private String diagnosticText(String lane, Throwable cause) {
+    private String diagnosticText(String threadName, Throwable cause) {
         long now = environment.nanoClock().getAsLong();
         String state;
         String lines;
@@ -1253,14 +1259,14 @@ final class ReplicaEventLoop implements SteppedWorker {
             state = "status " + status() + "\ncore " + core.describe() + "\nwriter persistedSequence="
                     + writer.persistedSequence() + " oldestPendingNanos=" + writer.oldestPendingNanos(now)
                     + "\napplier targetIndex=" + applier.targetIndex() + " appliedIndex=" + applier.appliedIndex()
-                    + "\ninputs " + inputs.count() + "\n";
-            lines = inputs.formatRecordedInputs(now);
+                    + "\ninputs " + recentInputHistory.count() + "\n";
+            lines = recentInputHistory.formatRecordedInputs(now);
         } catch (RuntimeException e) {
             state = "the state cannot be described: " + e;
             lines = "";
         }
         return diagnostics
-                .write(environment.clock().instant(), lane, cause, state, lines)
+                .write(environment.clock().instant(), threadName, cause, state, lines)
                 .map(Path::toString)
                 .orElse("none");
     }

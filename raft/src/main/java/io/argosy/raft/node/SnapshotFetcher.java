@@ -39,7 +39,7 @@ final class SnapshotFetcher {
     private Optional<IncomingSnapshot> incoming = Optional.empty();
     private long snapshotId;
     private boolean awaitingResponse;
-    private long attempt;
+    private long latestRequestId;
     private long nextStepNanos;
     private long lastProgressNanos;
     private volatile Optional<CatchUpProgress> progress = Optional.empty();
@@ -55,7 +55,7 @@ final class SnapshotFetcher {
     /**
      * Creates an idle fetcher.
      *
-     * @param onComplete receives each verified snapshot, and must later trigger {@link #publish} or {@link #discard}
+     * @param onComplete receives each verified snapshot, and must later trigger {@link #markSnapshotReadyToInstall} or {@link #discard}
      */
     SnapshotFetcher(
             ReplicaStore store,
@@ -121,10 +121,10 @@ final class SnapshotFetcher {
     }
 
     private void send(BulkTransferMessages.Request request, BulkFetchClient.ResponseHandler receiver) {
-        long asked = ++attempt;
+        long asked = ++latestRequestId;
         awaitingResponse = true;
         fetchClient.send(source.orElseThrow(), request, response -> {
-            if (asked != attempt) {
+            if (asked != latestRequestId) {
                 return; // Stale response: the download was restarted.
             }
             awaitingResponse = false;
@@ -192,7 +192,7 @@ final class SnapshotFetcher {
      * Durably marks the downloaded snapshot as complete and ready to install. After a crash, the next startup completes
      * the installation.
      */
-    void publish(boolean keepsLog) throws IOException {
+    void markSnapshotReadyToInstall(boolean keepsLog) throws IOException {
         IncomingSnapshot whole = incoming.orElseThrow();
         whole.close();
         try {
@@ -226,7 +226,7 @@ final class SnapshotFetcher {
     }
 
     private void reset() {
-        attempt++;
+        latestRequestId++;
         awaitingResponse = false;
         phase = Phase.IDLE;
         source = Optional.empty();

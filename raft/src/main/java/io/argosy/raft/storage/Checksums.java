@@ -7,7 +7,7 @@ import java.util.zip.CRC32C;
 final class Checksums {
 
     private final CRC32C crc = new CRC32C();
-    private final ByteBuffer seed = ByteBuffer.allocate(16);
+    private final ByteBuffer epochAndPositionSeed = ByteBuffer.allocate(16);
 
     /** Returns the CRC-32C of a range of the buffer, without changing its position or limit. */
     static int of(ByteBuffer bytes, int from, int length) {
@@ -23,9 +23,9 @@ final class Checksums {
      */
     int seededCrc(long epoch, long position, ByteBuffer bytes, int from, int length) {
         crc.reset();
-        seed.clear();
-        seed.putLong(epoch).putLong(position).flip();
-        crc.update(seed);
+        epochAndPositionSeed.clear();
+        epochAndPositionSeed.putLong(epoch).putLong(position).flip();
+        crc.update(epochAndPositionSeed);
         return update(bytes, from, length);
     }
 

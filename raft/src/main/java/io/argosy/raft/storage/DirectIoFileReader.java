@@ -43,7 +43,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     private static final int BLOCK_BYTES = 4096;
 
     private static final Path THREAD_IO_STATS = Path.of("/proc/thread-self/io");
-    private static final String READ_BYTES_FIELD = "read_bytes:";
+    private static final String PROC_IO_READ_BYTES_PREFIX = "read_bytes:";
 
     /** Checks whether the page at a file position is in the page cache. */
     interface PageCacheProbe {
@@ -116,9 +116,9 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
             return 0;
         }
         return Files.readAllLines(THREAD_IO_STATS).stream()
-                .filter(line -> line.startsWith(READ_BYTES_FIELD))
-                .mapToLong(line ->
-                        Long.parseLong(line.substring(READ_BYTES_FIELD.length()).strip()))
+                .filter(line -> line.startsWith(PROC_IO_READ_BYTES_PREFIX))
+                .mapToLong(line -> Long.parseLong(
+                        line.substring(PROC_IO_READ_BYTES_PREFIX.length()).strip()))
                 .sum();
     }
 

@@ -47,7 +47,7 @@ final class DiskFullDetector {
         if (failure instanceof DiskFullException) {
             return true;
         }
-        Optional<String> text = textOf(failure);
+        Optional<String> text = errorMessageOf(failure);
         return text.isPresent() && (text.equals(diskFullMessage) || text.equals(probeWriteErrorInDirectory(directory)));
     }
 
@@ -75,11 +75,11 @@ final class DiskFullDetector {
             channel.write(ByteBuffer.allocate(BLOCK_BYTES));
             return Optional.empty();
         } catch (IOException e) {
-            return textOf(e);
+            return errorMessageOf(e);
         }
     }
 
-    private static Optional<String> textOf(IOException failure) {
+    private static Optional<String> errorMessageOf(IOException failure) {
         return Optional.ofNullable(
                 failure instanceof FileSystemException named ? named.getReason() : failure.getMessage());
     }

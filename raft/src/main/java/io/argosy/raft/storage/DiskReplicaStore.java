@@ -106,14 +106,15 @@ public final class DiskReplicaStore implements ReplicaStore {
             Optional<SnapshotManifest> publishedSnapshot = IncomingSnapshot.recover(disk, directory);
             // If a snapshot installation was interrupted and the snapshot replaces the log, start a new log after it.
             // No entry is lost, because none is appended during an installation.
-            SegmentedLog log = publishedSnapshot.isPresent() && !IncomingSnapshot.keepsLog(disk, directory)
-                    ? SegmentedLog.createAfter(
-                            files,
-                            publishedSnapshot.get().index(),
-                            publishedSnapshot.get().term(),
-                            SegmentHeader.PreviousSegment.NONE,
-                            publishedSnapshot.get().config())
-                    : SegmentedLog.open(files, publishedSnapshot);
+            SegmentedLog log =
+                    publishedSnapshot.isPresent() && !IncomingSnapshot.installKeepsExistingLog(disk, directory)
+                            ? SegmentedLog.createAfter(
+                                    files,
+                                    publishedSnapshot.get().index(),
+                                    publishedSnapshot.get().term(),
+                                    SegmentHeader.PreviousSegment.NONE,
+                                    publishedSnapshot.get().membership())
+                            : SegmentedLog.open(files, publishedSnapshot);
             if (hardState.bootIdOfUnsyncedWrites().isPresent()
                     && !disk.bootId().equals(hardState.bootIdOfUnsyncedWrites())) {
                 // The machine has restarted while the log was being written without fsync. Record that acknowledged
@@ -209,7 +210,7 @@ public final class DiskReplicaStore implements ReplicaStore {
             hardState.save(state);
         } catch (IOException e) {
             // It is unknown whether the vote is on disk, so the replica must stop (R2).
-            throw log.fail(e);
+            throw log.recordFatalIoError(e);
         }
     }
 
@@ -224,7 +225,7 @@ public final class DiskReplicaStore implements ReplicaStore {
             hardState.saveBootIdOfUnsyncedWrites(
                     allowed ? Optional.of(disk.bootId().orElse(NO_BOOT_ID)) : Optional.empty());
         } catch (IOException e) {
-            throw log.fail(e);
+            throw log.recordFatalIoError(e);
         }
     }
 
@@ -256,7 +257,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         // Save the newest Raft memberships to the file that backs them up. This is safe only now that recovery has
         // determined where the log ends. Until then, the file's old contents were needed to replace lost membership
         // entries.
-        log.recordMemberships();
+        log.saveMembershipFile();
         List<TermStart> terms = log.terms();
         return new RestoredRaftState(
                 hardState.state(),
@@ -343,7 +344,7 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     @Override
     public void resetLog(SnapshotManifest snapshot) throws IOException {
-        log.resetAfter(snapshot.index(), snapshot.term(), snapshot.config());
+        log.resetAfter(snapshot.index(), snapshot.term(), snapshot.membership());
     }
 
     @Override
@@ -388,7 +389,7 @@ public final class DiskReplicaStore implements ReplicaStore {
                 renewed.add(HardStateFile.FILE_NAME);
             }
         } catch (IOException e) {
-            throw log.fail(e);
+            throw log.recordFatalIoError(e);
         }
         if (log.repairLogEndCheckpoint()) {
             renewed.add(DurableLogEndMark.FILE_NAME);
@@ -411,7 +412,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         if (index < log.firstIndex() - 1 || index > log.lastIndex()) {
             throw new IOException("the log does not know the term of index " + index + " of the snapshot");
         }
-        Optional<IndexedMembership> config = LogRecovery.configBefore(index + 1, log.memberships());
+        Optional<IndexedMembership> config = LogRecovery.membershipBefore(index + 1, log.memberships());
         return OutgoingSnapshot.of(
                 disk, directory.resolve(OutgoingSnapshot.DIRECTORY), index, log.termAt(index), config);
     }

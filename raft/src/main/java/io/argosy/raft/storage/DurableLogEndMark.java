@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param firstIndex the lowest log index that must exist
  * @param segmentFirstIndex the first index of the segment that contains the checkpoint
  * @param segmentEpoch the random ID of that segment
- * @param truncations a summary of the log truncations recorded in that segment
+ * @param truncationSummary a summary of the log truncations recorded in that segment
  * @param firstPossiblyTornIndex the first index of a range of corrupt entries that may be torn writes, although they lie before the
  *     checkpoint. The range ends at {@code lastPossiblyTornIndex}. The value is 0 if there is no such range
  */
@@ -22,7 +22,7 @@ record DurableLogEndMark(
         long position,
         long lastIndex,
         long lastTerm,
-        SegmentRecordHeader.TruncationSummary truncations,
+        SegmentRecordHeader.TruncationSummary truncationSummary,
         long firstPossiblyTornIndex,
         long lastPossiblyTornIndex) {
 
@@ -39,7 +39,7 @@ record DurableLogEndMark(
                 .putLong(position)
                 .putLong(lastIndex)
                 .putLong(lastTerm);
-        truncations.encode(out);
+        truncationSummary.encode(out);
         if (firstPossiblyTornIndex != 0) {
             out.putLong(firstPossiblyTornIndex).putLong(lastPossiblyTornIndex);
         }

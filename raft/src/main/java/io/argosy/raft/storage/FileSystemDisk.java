@@ -42,7 +42,7 @@ public final class FileSystemDisk implements Disk {
      */
     private static final int READ_BYTES_MAX = 1 << 20;
 
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+    private static final Path BOOT_ID_FILE = Path.of("/proc/sys/kernel/random/boot_id");
 
     private static final char REPLACEMENT_CHAR = '\uFFFD';
 
@@ -50,8 +50,8 @@ public final class FileSystemDisk implements Disk {
 
     private final DiskFullDetector diskFullDetector;
     private final HighWriteRateDetector appendRate;
-    private final DirectIoWriteChannel.Opener directOpener;
-    private final AtomicBoolean fallbackLogged = new AtomicBoolean();
+    private final DirectIoWriteChannel.Opener directIoChannelOpener;
+    private final AtomicBoolean directIoFallbackLogged = new AtomicBoolean();
     private final ThreadLocal<ByteBuffer> directReadBuffers = DirectIoFileReader.buffers(READ_BYTES_MAX);
 
     public FileSystemDisk() {
@@ -65,10 +65,10 @@ public final class FileSystemDisk implements Disk {
     FileSystemDisk(
             DiskFullDetector diskFullDetector,
             HighWriteRateDetector appendRate,
-            DirectIoWriteChannel.Opener directOpener) {
+            DirectIoWriteChannel.Opener directIoChannelOpener) {
         this.diskFullDetector = diskFullDetector;
         this.appendRate = appendRate;
-        this.directOpener = directOpener;
+        this.directIoChannelOpener = directIoChannelOpener;
     }
 
     /**
@@ -176,11 +176,11 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public Optional<UUID> bootId() throws IOException {
-        if (!Files.isReadable(BOOT_ID)) {
+        if (!Files.isReadable(BOOT_ID_FILE)) {
             return Optional.empty();
         }
         try {
-            return Optional.of(UUID.fromString(Files.readString(BOOT_ID).strip()));
+            return Optional.of(UUID.fromString(Files.readString(BOOT_ID_FILE).strip()));
         } catch (IllegalArgumentException e) {
             return Optional.empty(); // The boot ID is not in the expected Linux format.
         }
@@ -210,12 +210,12 @@ public final class FileSystemDisk implements Disk {
 
         private final Path file;
         private final FileChannel writeChannel;
-        private final ReopeningReadChannel reads;
+        private final ReopeningReadChannel readChannel;
         private Optional<DirectIoFileReader> directReader = Optional.empty();
         private boolean closed;
 
         /** The channel for direct writes, opened on first use and kept until the file is closed. */
-        private volatile Optional<DirectIoWriteChannel> direct = Optional.empty();
+        private volatile Optional<DirectIoWriteChannel> directWriteChannel = Optional.empty();
         /** Whether direct I/O is unavailable or has failed for this file. Writer thread only. */
         private boolean directIoDisabled;
 
@@ -225,12 +225,12 @@ public final class FileSystemDisk implements Disk {
          */
         private long knownSizeBytes;
         /** Whether the size changed since the last fsync, so that metadata must be synced too. Writer thread only. */
-        private boolean resized = true;
+        private boolean resizedSinceFsync = true;
 
         ChannelFile(Path file, FileChannel channel) throws IOException {
             this.file = file;
             this.writeChannel = channel;
-            this.reads = new ReopeningReadChannel(file, StandardOpenOption.READ);
+            this.readChannel = new ReopeningReadChannel(file, StandardOpenOption.READ);
             this.knownSizeBytes = channel.size();
         }
 
@@ -246,7 +246,7 @@ public final class FileSystemDisk implements Disk {
                 target.limit(target.position() + READ_BYTES_MAX);
             }
             try {
-                return reads.read(target, position);
+                return readChannel.read(target, position);
             } catch (IOException e) {
                 throw new IOException("read " + file + " at " + position + ": " + e, e);
             } finally {
@@ -278,8 +278,8 @@ public final class FileSystemDisk implements Disk {
                 throw new ClosedChannelException();
             }
             if (directReader.isEmpty()) {
-                directReader = Optional.of(
-                        new DirectIoFileReader(file, directReadBuffers, DirectIoFileReader.pageCacheProbeOf(reads)));
+                directReader = Optional.of(new DirectIoFileReader(
+                        file, directReadBuffers, DirectIoFileReader.pageCacheProbeOf(readChannel)));
             }
             return directReader.get();
         }
@@ -290,7 +290,7 @@ public final class FileSystemDisk implements Disk {
             for (int i = 0; i < count; i++) {
                 bytes += sources[i].remaining();
             }
-            beforeWriteUpTo(position + bytes);
+            trackFileGrowth(position + bytes);
             try {
                 if (count == 1) {
                     long at = position;
@@ -308,10 +308,10 @@ public final class FileSystemDisk implements Disk {
             }
         }
 
-        private void beforeWriteUpTo(long end) throws IOException {
+        private void trackFileGrowth(long end) throws IOException {
             if (end > knownSizeBytes) {
                 long before = writeChannel.size();
-                resized |= end > before;
+                resizedSinceFsync |= end > before;
                 knownSizeBytes = Math.max(before, end);
             }
         }
@@ -322,26 +322,26 @@ public final class FileSystemDisk implements Disk {
                 return OptionalInt.empty();
             }
             try {
-                return OptionalInt.of(direct().blockBytes());
+                return OptionalInt.of(directWriteChannel().blockBytes());
             } catch (IOException e) {
                 disableDirectIo(e);
                 return OptionalInt.empty();
             }
         }
 
-        private DirectIoWriteChannel direct() throws IOException {
-            return direct.isPresent() ? direct.get() : openDirect();
+        private DirectIoWriteChannel directWriteChannel() throws IOException {
+            return directWriteChannel.isPresent() ? directWriteChannel.get() : openDirectWriteChannel();
         }
 
         /**
          * Opens the channel for direct I/O writes. Synchronized so that no channel is opened after this file is closed.
          */
-        private synchronized DirectIoWriteChannel openDirect() throws IOException {
+        private synchronized DirectIoWriteChannel openDirectWriteChannel() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
             }
-            direct = Optional.of(directOpener.open(file));
-            return direct.get();
+            directWriteChannel = Optional.of(directIoChannelOpener.open(file));
+            return directWriteChannel.get();
         }
 
         /**
@@ -352,9 +352,9 @@ public final class FileSystemDisk implements Disk {
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
             if (!directIoDisabled) {
-                beforeWriteUpTo(position + blocks.remaining());
+                trackFileGrowth(position + blocks.remaining());
                 try {
-                    direct().write(blocks, position);
+                    directWriteChannel().write(blocks, position);
                     blocks.position(blocks.limit());
                     return;
                 } catch (IOException e) {
@@ -366,7 +366,7 @@ public final class FileSystemDisk implements Disk {
 
         private void disableDirectIo(IOException cause) {
             directIoDisabled = true;
-            if (!fallbackLogged.getAndSet(true)) {
+            if (!directIoFallbackLogged.getAndSet(true)) {
                 log.info(
                         "cannot use direct I/O, writing through the page cache file={} reason={}",
                         file,
@@ -377,13 +377,13 @@ public final class FileSystemDisk implements Disk {
         @Override
         public void force() throws IOException {
             try {
-                writeChannel.force(resized);
+                writeChannel.force(resizedSinceFsync);
             } catch (IOException e) {
                 // Never report a failed fsync as a retryable DiskFullException, because the file's contents on disk are
                 // unknown afterwards (R30).
                 throw new IOException("force " + file + ": " + e, e);
             }
-            resized = false;
+            resizedSinceFsync = false;
         }
 
         @Override
@@ -394,19 +394,19 @@ public final class FileSystemDisk implements Disk {
                 throw wrapIoException(e, file, "truncate " + file);
             }
             knownSizeBytes = Math.min(knownSizeBytes, sizeBytes);
-            resized = true;
+            resizedSinceFsync = true;
         }
 
         @Override
         public synchronized void close() throws IOException {
             closed = true;
             try (writeChannel) {
-                if (direct.isPresent()) {
-                    direct.get().close();
+                if (directWriteChannel.isPresent()) {
+                    directWriteChannel.get().close();
                 }
             } finally {
                 try {
-                    reads.close();
+                    readChannel.close();
                 } finally {
                     if (directReader.isPresent()) {
                         directReader.get().close();

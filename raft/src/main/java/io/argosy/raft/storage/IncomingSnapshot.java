@@ -187,7 +187,7 @@ public final class IncomingSnapshot implements Closeable {
      * Returns whether the snapshot being installed replaces only the state machine's state. The log is kept if it
      * contains the snapshot's last entry.
      */
-    static boolean keepsLog(Disk disk, Path dataDir) throws IOException {
+    static boolean installKeepsExistingLog(Disk disk, Path dataDir) throws IOException {
         return disk.exists(dataDir.resolve(KEEP_LOG_MARKER_FILE));
     }
 

@@ -29,7 +29,7 @@ final class LogCorruptionTracker {
      * The sealed segments whose entries are intact, but whose redundant metadata (a copy of the header, or a record
      * trailer) is corrupt. They are rewritten like segments with corrupt entries.
      */
-    private volatile List<LogSegment> degradedSegments = List.of();
+    private volatile List<LogSegment> segmentsWithCorruptMetadata = List.of();
 
     LogCorruptionTracker(LogRecovery.RecoveredLog found) {
         this.corruptRanges = List.copyOf(found.corruptRanges());
@@ -47,7 +47,7 @@ final class LogCorruptionTracker {
     }
 
     /** Returns false only for a corrupt entry whose term could not be recovered. */
-    boolean termKnown(long index) {
+    boolean isTermKnown(long index) {
         return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(corruptRangesWithKnownTerms, index);
     }
 
@@ -93,7 +93,7 @@ final class LogCorruptionTracker {
                         found.fromIndex(),
                         found.toIndex(),
                         found.detail());
-                corruptRanges = editedCopy(corruptRanges, list -> list.add(found));
+                corruptRanges = copyAndEditRanges(corruptRanges, list -> list.add(found));
                 return;
             }
         }
@@ -101,51 +101,52 @@ final class LogCorruptionTracker {
 
     synchronized void markTermsKnown(CorruptRange known) {
         if (!corruptRangesWithKnownTerms.contains(known)) {
-            corruptRangesWithKnownTerms = editedCopy(corruptRangesWithKnownTerms, list -> list.add(known));
+            corruptRangesWithKnownTerms = copyAndEditRanges(corruptRangesWithKnownTerms, list -> list.add(known));
         }
     }
 
     /** Forgets the corruption from the index of a truncation on, because new entries will take those indexes. */
-    synchronized void clearFrom(long index) {
-        corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.truncateFrom(list, index));
+    synchronized void clearCorruptionFrom(long index) {
+        corruptRanges = copyAndEditRanges(corruptRanges, list -> CorruptRanges.truncateFrom(list, index));
         corruptRangesWithKnownTerms =
-                editedCopy(corruptRangesWithKnownTerms, list -> CorruptRanges.truncateFrom(list, index));
-        possiblyTornRanges = editedCopy(possiblyTornRanges, list -> CorruptRanges.truncateFrom(list, index));
+                copyAndEditRanges(corruptRangesWithKnownTerms, list -> CorruptRanges.truncateFrom(list, index));
+        possiblyTornRanges = copyAndEditRanges(possiblyTornRanges, list -> CorruptRanges.truncateFrom(list, index));
     }
 
-    synchronized void clearBelow(long index) {
-        corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.trimBelow(list, index));
+    synchronized void clearCorruptionBelow(long index) {
+        corruptRanges = copyAndEditRanges(corruptRanges, list -> CorruptRanges.trimBelow(list, index));
     }
 
     /** Clears the corruption in a range that was repaired. */
     synchronized void clearCorruption(long from, long to) {
-        corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.remove(list, from, to));
+        corruptRanges = copyAndEditRanges(corruptRanges, list -> CorruptRanges.remove(list, from, to));
     }
 
     synchronized void clearPossiblyTorn(long from, long to) {
-        possiblyTornRanges = editedCopy(possiblyTornRanges, list -> CorruptRanges.remove(list, from, to));
+        possiblyTornRanges = copyAndEditRanges(possiblyTornRanges, list -> CorruptRanges.remove(list, from, to));
     }
 
-    private static List<CorruptRange> editedCopy(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {
+    private static List<CorruptRange> copyAndEditRanges(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {
         List<CorruptRange> list = new ArrayList<>(old);
         edit.accept(list);
         return List.copyOf(list);
     }
 
-    List<LogSegment> degradedSegments() {
-        return degradedSegments;
+    List<LogSegment> segmentsWithCorruptMetadata() {
+        return segmentsWithCorruptMetadata;
     }
 
-    synchronized void reportDegraded(LogSegment segment) {
-        if (!degradedSegments.contains(segment)) {
+    synchronized void reportCorruptMetadata(LogSegment segment) {
+        if (!segmentsWithCorruptMetadata.contains(segment)) {
             log.warn("a redundant copy in a log file is corrupt and will be rewritten file={}", segment.fileName());
-            List<LogSegment> more = new ArrayList<>(degradedSegments);
+            List<LogSegment> more = new ArrayList<>(segmentsWithCorruptMetadata);
             more.add(segment);
-            degradedSegments = List.copyOf(more);
+            segmentsWithCorruptMetadata = List.copyOf(more);
         }
     }
 
-    synchronized void clearDegraded(LogSegment gone) {
-        degradedSegments = degradedSegments.stream().filter(w -> w != gone).toList();
+    synchronized void clearCorruptMetadata(LogSegment gone) {
+        segmentsWithCorruptMetadata =
+                segmentsWithCorruptMetadata.stream().filter(w -> w != gone).toList();
     }
 }

@@ -71,7 +71,7 @@ final class LogMaintenanceThread implements Runnable {
                 awaitNextStep(more);
             }
         } catch (IOException e) {
-            segments.fail(e);
+            segments.recordFatalIoError(e);
             log.error("log maintenance stopped, the log accepts no more writes", e);
         }
     }

@@ -27,7 +27,7 @@ final class LogRecovery {
     private final SegmentedLog.LogDirectory logDirectory;
     private final Disk disk;
     private final Path directory;
-    private final Optional<DurableLogEndMark> mark;
+    private final Optional<DurableLogEndMark> durableLogEnd;
     private final Optional<List<IndexedMembership>> storedMemberships;
 
     private final List<LogSegment> segments = new ArrayList<>();
@@ -53,12 +53,12 @@ final class LogRecovery {
      */
     LogRecovery(
             SegmentedLog.LogDirectory logDirectory,
-            Optional<DurableLogEndMark> mark,
+            Optional<DurableLogEndMark> durableLogEnd,
             Optional<List<IndexedMembership>> storedMemberships) {
         this.logDirectory = logDirectory;
         this.disk = logDirectory.disk();
         this.directory = logDirectory.directory();
-        this.mark = mark;
+        this.durableLogEnd = durableLogEnd;
         this.storedMemberships = storedMemberships;
     }
 
@@ -96,7 +96,8 @@ final class LogRecovery {
 
     RecoveredLog run() throws IOException {
         List<SegmentFile> all = listSegmentFiles();
-        firstIndex = mark.map(DurableLogEndMark::firstIndex)
+        firstIndex = durableLogEnd
+                .map(DurableLogEndMark::firstIndex)
                 .orElse(all.isEmpty() ? 1 : all.get(0).firstIndex());
         nextIndex = firstIndex;
         boolean truncated = false;
@@ -109,13 +110,13 @@ final class LogRecovery {
         if (!truncated) {
             detectMissingTail();
         }
-        restoreLostConfigs();
+        restoreLostMemberships();
         if (!lastSegmentWritable) {
             createSegmentAfterLostTail();
         }
         // An earlier startup may have marked some corrupt entries as possible torn writes, which were perhaps never
         // fsynced. Keep that mark. Data written since then does not prove that those entries were ever durable.
-        mark.ifPresent(m -> corruptRanges.stream()
+        durableLogEnd.ifPresent(m -> corruptRanges.stream()
                 .filter(d -> m.firstPossiblyTornIndex() != 0
                         && d.fromIndex() >= m.firstPossiblyTornIndex()
                         && d.toIndex() <= m.lastPossiblyTornIndex())
@@ -158,11 +159,11 @@ final class LogRecovery {
         List<SegmentFile> result = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             long first = LogSegment.parseFirstIndex(names.get(i)).orElseThrow();
-            boolean trimmed = mark.isPresent()
-                    && first < mark.get().firstIndex()
+            boolean trimmed = durableLogEnd.isPresent()
+                    && first < durableLogEnd.get().firstIndex()
                     && i + 1 < names.size()
                     && LogSegment.parseFirstIndex(names.get(i + 1)).orElseThrow()
-                            <= mark.get().firstIndex();
+                            <= durableLogEnd.get().firstIndex();
             if (trimmed) {
                 disk.delete(directory.resolve(LogSegment.baseFileName(first) + LogSegment.INDEX_SUFFIX));
                 disk.delete(directory.resolve(names.get(i)));
@@ -210,7 +211,7 @@ final class LogRecovery {
             if (next.isPresent()) {
                 markCorrupt(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
             } else {
-                long last = mark.map(DurableLogEndMark::lastIndex).orElse(0L);
+                long last = durableLogEnd.map(DurableLogEndMark::lastIndex).orElse(0L);
                 markCorrupt(candidate.name(), Math.max(last, candidate.firstIndex()), "segment header is unreadable");
             }
             return false;
@@ -220,8 +221,10 @@ final class LogRecovery {
         // A segment header has a copy of the membership that was in effect at the segment's start. Use that copy if the
         // original log entry is trimmed or corrupt. Without a membership, the replica could not ask its peers for
         // repairs.
-        header.config()
-                .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isMembershipOutdated(c))
+        header.membership()
+                .filter(c -> c.index() > lastMembershipIndex()
+                        && isEntryTrimmedOrCorrupt(c.index())
+                        && !isMembershipOutdated(c))
                 .ifPresent(memberships::add);
         if (next.isPresent()) {
             Optional<SegmentIndexFile> index = loadSealedSegmentIndex(candidate, next.get());
@@ -237,7 +240,7 @@ final class LogRecovery {
      * Returns whether the entry at this index is trimmed or corrupt. If it held a membership, that membership must be
      * read from a segment header or the backup file instead.
      */
-    private boolean isLost(long index) {
+    private boolean isEntryTrimmedOrCorrupt(long index) {
         return index < firstIndex || CorruptRanges.covers(corruptRanges, index);
     }
 
@@ -251,7 +254,7 @@ final class LogRecovery {
         return !newest.isEmpty() && config.index() > newest.get(0).index() && !newest.contains(config);
     }
 
-    private long lastConfigIndex() {
+    private long lastMembershipIndex() {
         return memberships.isEmpty()
                 ? -1
                 : memberships.get(memberships.size() - 1).index();
@@ -295,15 +298,15 @@ final class LogRecovery {
     }
 
     private void recoverFromIndex(SegmentFile candidate, SegmentIndexFile index) {
-        LogSegment segment = segment(
+        LogSegment segment = buildRecoveredSegment(
                 candidate,
                 index.index(),
                 index.endPosition(),
                 index.lastIndex(),
                 index.chainCrc(),
-                index.truncations());
+                index.truncationSummary());
         segments.add(segment);
-        previousSegment = segment.asPredecessor();
+        previousSegment = segment.summaryForNextSegmentHeader();
         addTerms(index.terms());
         memberships.addAll(index.memberships());
         nextIndex = index.lastIndex() + 1;
@@ -317,7 +320,7 @@ final class LogRecovery {
         }
     }
 
-    private LogSegment segment(
+    private LogSegment buildRecoveredSegment(
             SegmentFile from,
             SegmentIndex index,
             long endPosition,
@@ -329,7 +332,7 @@ final class LogRecovery {
         segment.endPosition = endPosition;
         segment.lastIndex = lastIndex;
         segment.chainCrc = chain;
-        segment.truncations = truncations;
+        segment.truncationSummary = truncations;
         return segment;
     }
 
@@ -357,19 +360,23 @@ final class LogRecovery {
                             .filter(b -> b.epoch() == header.epoch())
                             .map(SegmentHeader.PreviousSegment::truncations)
                             .orElse(SegmentRecordHeader.TruncationSummary.UNKNOWN));
-        } else if (mark.isPresent() && mark.get().segmentEpoch() == header.epoch()) {
+        } else if (durableLogEnd.isPresent() && durableLogEnd.get().segmentEpoch() == header.epoch()) {
             proof = new SegmentScanner.DurabilityProof(
-                    mark.get().position(), mark.get().lastIndex(), mark.get().truncations());
-            bodiesFrom = mark.get().position() - VERIFIED_TAIL_BYTES;
+                    durableLogEnd.get().position(),
+                    durableLogEnd.get().lastIndex(),
+                    durableLogEnd.get().truncationSummary());
+            bodiesFrom = durableLogEnd.get().position() - VERIFIED_TAIL_BYTES;
         }
         SegmentScanner scan = new SegmentScanner(
                         new SegmentScanner.ScannedFile(file, candidate.name()), header, proof, sizeBytes, bodiesFrom)
                 .run();
         SegmentRecordHeader.TruncationSummary truncations =
-                proof.truncations().count() > scan.truncations().count() ? proof.truncations() : scan.truncations();
-        LogSegment segment =
-                segment(candidate, scan.index, scan.position(), scan.lastIndex(), scan.chainCrc(), truncations);
-        previousSegment = segment.asPredecessor();
+                proof.truncationSummary().count() > scan.truncationSummary().count()
+                        ? proof.truncationSummary()
+                        : scan.truncationSummary();
+        LogSegment segment = buildRecoveredSegment(
+                candidate, scan.index, scan.position(), scan.lastIndex(), scan.chainCrc(), truncations);
+        previousSegment = segment.summaryForNextSegmentHeader();
         segments.add(segment);
         addTerms(scan.terms);
         memberships.addAll(scan.memberships);
@@ -384,7 +391,7 @@ final class LogRecovery {
                 && next.flatMap(SegmentFile::header)
                         .map(h -> h.previousSegment().epoch() == header.epoch()
                                 && h.previousSegment().truncations().count()
-                                        < scan.truncations().count())
+                                        < scan.truncationSummary().count())
                         .orElse(false);
         if (scan.lastLostIndex() >= nextIndex && !truncated) {
             markCorrupt(
@@ -407,7 +414,7 @@ final class LogRecovery {
             // Rewrite and fsync the records that are not yet proven to be durable, because they may exist only in the
             // page cache. The previous process may have died before its fsync, or a failed fsync may have marked
             // unwritten pages as clean.
-            SegmentDurabilityRewriter.run(
+            SegmentDurabilityRewriter.rewriteAndFsyncRange(
                     disk,
                     directory,
                     file,
@@ -448,10 +455,10 @@ final class LogRecovery {
      * file says up to which segment the log was durable, so that segment must exist.
      */
     private void detectMissingTail() {
-        if (mark.isEmpty()) {
+        if (durableLogEnd.isEmpty()) {
             return;
         }
-        DurableLogEndMark tail = mark.get();
+        DurableLogEndMark tail = durableLogEnd.get();
         boolean there = segments.stream().anyMatch(s -> s.header.epoch() == tail.segmentEpoch());
         if (!there && tail.lastIndex() >= nextIndex) {
             lastSegmentWritable = false;
@@ -466,18 +473,18 @@ final class LogRecovery {
      * Restores the memberships whose log entries are corrupt or missing. They are read from the membership backup file,
      * because a segment header may not have them.
      */
-    private void restoreLostConfigs() throws IOException {
+    private void restoreLostMemberships() throws IOException {
         if (storedMemberships.isEmpty() && !corruptRanges.isEmpty()) {
             throw MembershipFile.unreadableError(directory);
         }
         for (IndexedMembership config : storedMemberships.orElse(List.of())) {
             boolean known = memberships.stream().anyMatch(c -> c.index() == config.index());
-            if (!known && isLost(config.index()) && config.index() < nextIndex) {
+            if (!known && isEntryTrimmedOrCorrupt(config.index()) && config.index() < nextIndex) {
                 memberships.add(config);
             }
         }
         memberships.sort(Comparator.comparingLong(IndexedMembership::index));
-        memberships.retainAll(configsFrom(firstIndex, memberships));
+        memberships.retainAll(membershipsInEffectFrom(firstIndex, memberships));
     }
 
     /**
@@ -486,8 +493,8 @@ final class LogRecovery {
      */
     private void createSegmentAfterLostTail() throws IOException {
         long term = terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
-        if (mark.isPresent() && mark.get().lastIndex() == nextIndex - 1) {
-            term = mark.get().lastTerm();
+        if (durableLogEnd.isPresent() && durableLogEnd.get().lastIndex() == nextIndex - 1) {
+            term = durableLogEnd.get().lastTerm();
         }
         Optional<IndexedMembership> config =
                 memberships.isEmpty() ? Optional.empty() : Optional.of(memberships.get(memberships.size() - 1));
@@ -538,7 +545,7 @@ final class LogRecovery {
                 segment.lastIndex,
                 segment.endPosition,
                 segment.chainCrc,
-                segment.truncations,
+                segment.truncationSummary,
                 terms.stream()
                         .filter(t -> t.firstIndex() >= segment.firstIndex() && t.firstIndex() <= segment.lastIndex)
                         .toList(),
@@ -554,14 +561,14 @@ final class LogRecovery {
     }
 
     /** Returns the membership in effect before the index, followed by all later memberships. */
-    static List<IndexedMembership> configsFrom(long index, List<IndexedMembership> all) {
+    static List<IndexedMembership> membershipsInEffectFrom(long index, List<IndexedMembership> all) {
         List<IndexedMembership> result = new ArrayList<>();
-        configBefore(index, all).ifPresent(result::add);
+        membershipBefore(index, all).ifPresent(result::add);
         all.stream().filter(c -> c.index() >= index).forEach(result::add);
         return List.copyOf(result);
     }
 
-    static Optional<IndexedMembership> configBefore(long index, List<IndexedMembership> all) {
+    static Optional<IndexedMembership> membershipBefore(long index, List<IndexedMembership> all) {
         return all.stream().filter(c -> c.index() < index).reduce((older, newer) -> newer);
     }
 }

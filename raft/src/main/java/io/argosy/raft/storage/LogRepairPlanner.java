@@ -44,7 +44,7 @@ record LogRepairPlanner(
                 range = next <= lost.toIndex() ? repairRangeOf(next) : Optional.empty();
             }
         }
-        List<LogSegment> spare = corruption.degradedSegments();
+        List<LogSegment> spare = corruption.segmentsWithCorruptMetadata();
         for (LogSegment segment : segments.subList(0, segments.size() - 1)) {
             boolean empty = segment.lastIndex < segment.firstIndex();
             if ((spare.contains(segment) || hasWrongHeader(segment)) && !empty && !corruption.hasCorruption(segment)) {
@@ -78,7 +78,7 @@ record LogRepairPlanner(
      */
     boolean hasWrongHeader(LogSegment segment) {
         long before = segment.firstIndex() - 1;
-        return termKnown(before)
+        return isTermKnown(before)
                 && (segment.header.prevTerm() != termAt(before) || hasMembershipMismatch(segment.header));
     }
 
@@ -91,7 +91,7 @@ record LogRepairPlanner(
      */
     boolean mayHaveWrongHeader(Optional<LogSegment> inFront, LogSegment segment) {
         SegmentHeader header = segment.header;
-        if (header.isReplacement() || termKnown(header.firstIndex() - 1)) {
+        if (header.isReplacement() || isTermKnown(header.firstIndex() - 1)) {
             return false;
         }
         boolean directlyBehind = inFront.filter(i -> header.previousSegment().epoch() == i.header.epoch()
@@ -108,8 +108,9 @@ record LogRepairPlanner(
      * segment that was rebuilt with entries from a peer may state no membership at all, which is not an error.
      */
     private boolean hasMembershipMismatch(SegmentHeader header) {
-        boolean namesNone = header.isReplacement() && header.config().isEmpty();
-        return !namesNone && !header.config().equals(LogRecovery.configBefore(header.firstIndex(), memberships));
+        boolean namesNone = header.isReplacement() && header.membership().isEmpty();
+        return !namesNone
+                && !header.membership().equals(LogRecovery.membershipBefore(header.firstIndex(), memberships));
     }
 
     /**
@@ -123,22 +124,23 @@ record LogRepairPlanner(
         }
         boolean front =
                 knownFrom >= from || !isPrevTermKnown(from) || made.get(0).term() == termAt(from - 1);
-        boolean end =
-                termKnown(to) ? lastTerm(made) == termAt(to) : !termKnown(to + 1) || lastTerm(made) <= termAt(to + 1);
+        boolean end = isTermKnown(to)
+                ? lastTerm(made) == termAt(to)
+                : !isTermKnown(to + 1) || lastTerm(made) <= termAt(to + 1);
         long next = firstKnownTermAfter(to);
         return front && end && (next > lastIndex || lastTerm(made) <= termAt(next));
     }
 
     private long firstKnownTermAfter(long index) {
         long next = index + 1;
-        while (next <= lastIndex && !termKnown(next)) {
+        while (next <= lastIndex && !isTermKnown(next)) {
             next++;
         }
         return next;
     }
 
     boolean isPrevTermKnown(long index) {
-        return index == 1 || (index == firstIndex ? terms.get(0).firstIndex() == index - 1 : termKnown(index - 1));
+        return index == 1 || (index == firstIndex ? terms.get(0).firstIndex() == index - 1 : isTermKnown(index - 1));
     }
 
     List<TermStart> spliceTerms(List<TermStart> made, long from, long to, long termBehind) {
@@ -162,8 +164,8 @@ record LogRepairPlanner(
         }
     }
 
-    private boolean termKnown(long index) {
-        return index >= firstIndex && index <= lastIndex && corruption.termKnown(index);
+    private boolean isTermKnown(long index) {
+        return index >= firstIndex && index <= lastIndex && corruption.isTermKnown(index);
     }
 
     private long termAt(long index) {

@@ -36,7 +36,7 @@ final class LogSegment {
      * A summary of the log truncations recorded in this segment: their number, and the lowest index that they removed.
      * Updated by the log writer thread.
      */
-    volatile SegmentRecordHeader.TruncationSummary truncations = SegmentRecordHeader.TruncationSummary.NONE;
+    volatile SegmentRecordHeader.TruncationSummary truncationSummary = SegmentRecordHeader.TruncationSummary.NONE;
 
     /**
      * The amount that the log's own reference adds to the reference count. It exceeds any possible number of readers,
@@ -94,8 +94,8 @@ final class LogSegment {
      * Returns the summary of this segment that is stored in the next segment's header, so that recovery can verify that
      * the two belong together.
      */
-    SegmentHeader.PreviousSegment asPredecessor() {
-        return new SegmentHeader.PreviousSegment(header.epoch(), chainCrc, truncations);
+    SegmentHeader.PreviousSegment summaryForNextSegmentHeader() {
+        return new SegmentHeader.PreviousSegment(header.epoch(), chainCrc, truncationSummary);
     }
 
     String fileName() {

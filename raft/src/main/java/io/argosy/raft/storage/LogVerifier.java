@@ -14,12 +14,12 @@ public final class LogVerifier {
 
     private final SegmentedLog log;
     private final long totalBytes;
-    private long doneBytes;
+    private long verifiedBytes;
     /** The first index of the segment that was verified last. Verification continues with the next segment. */
     private long lastVerifiedSegmentStart;
 
     private boolean done;
-    private Optional<SegmentVerifier> current = Optional.empty();
+    private Optional<SegmentVerifier> currentSegmentVerifier = Optional.empty();
     private final List<String> corruptIndexFiles = new ArrayList<>();
 
     LogVerifier(SegmentedLog log) {
@@ -37,8 +37,8 @@ public final class LogVerifier {
     }
 
     /** Returns the bytes verified so far. This is approximate, because the log may grow or be trimmed meanwhile. */
-    public long doneBytes() {
-        return done ? totalBytes : Math.min(doneBytes, totalBytes);
+    public long verifiedBytes() {
+        return done ? totalBytes : Math.min(verifiedBytes, totalBytes);
     }
 
     /** Returns the names of unreadable segment index files, for {@link ReplicaStore#repairMetadata}. */
@@ -55,16 +55,16 @@ public final class LogVerifier {
         if (done) {
             return 0;
         }
-        if (current.isEmpty()) {
-            current = log.startVerifierAfter(lastVerifiedSegmentStart);
-            if (current.isEmpty()) {
+        if (currentSegmentVerifier.isEmpty()) {
+            currentSegmentVerifier = log.startVerifierAfter(lastVerifiedSegmentStart);
+            if (currentSegmentVerifier.isEmpty()) {
                 done = true;
                 return 0;
             }
         }
-        SegmentVerifier checking = current.get();
+        SegmentVerifier checking = currentSegmentVerifier.get();
         long read = checking.step(bytesMax);
-        doneBytes += read;
+        verifiedBytes += read;
         if (checking.isDone()) {
             // Move on to the next segment only if this one was not truncated during its verification. Otherwise it is
             // verified again, including its new end.
@@ -73,16 +73,16 @@ public final class LogVerifier {
                 log.invalidIndexFile(checking.segment()).ifPresent(corruptIndexFiles::add);
             }
             checking.close();
-            current = Optional.empty();
+            currentSegmentVerifier = Optional.empty();
         }
         return Math.max(1, read);
     }
 
     /** Stops verifying the log, and releases the segment that was being read. */
     public void close() throws IOException {
-        if (current.isPresent()) {
-            current.get().close();
-            current = Optional.empty();
+        if (currentSegmentVerifier.isPresent()) {
+            currentSegmentVerifier.get().close();
+            currentSegmentVerifier = Optional.empty();
         }
         done = true;
     }

@@ -62,7 +62,7 @@ final class MembershipFile implements Closeable {
         MembershipFile result = new MembershipFile(
                 TwoSlotFile.create(disk, directory.resolve(FILE_NAME), MAGIC, SLOT_BYTES),
                 rebuilt,
-                newestOf(memberships));
+                limitToNewestMemberships(memberships));
         result.write();
         return result;
     }
@@ -111,7 +111,7 @@ final class MembershipFile implements Closeable {
         if (memberships == lastSavedMemberships) {
             return;
         }
-        List<IndexedMembership> next = newestOf(memberships);
+        List<IndexedMembership> next = limitToNewestMemberships(memberships);
         if (!next.equals(newestMemberships)) {
             newestMemberships = next;
             write();
@@ -119,20 +119,21 @@ final class MembershipFile implements Closeable {
         lastSavedMemberships = memberships;
     }
 
-    /** Merges a snapshot's membership as {@link #merged} does, and saves the result. */
-    void merge(SnapshotManifest snapshot) throws IOException {
-        save(merged(newestMemberships, snapshot));
+    /** Merges a snapshot's membership as {@link #withSnapshotMembership} does, and saves the result. */
+    void mergeSnapshotMembership(SnapshotManifest snapshot) throws IOException {
+        save(withSnapshotMembership(newestMemberships, snapshot));
     }
 
     /**
      * Returns the given list of Raft memberships with the snapshot's membership added. A snapshot's membership is known
      * to be in effect at the snapshot's last index, so any membership in the list that contradicts this is dropped.
      */
-    static List<IndexedMembership> merged(List<IndexedMembership> memberships, SnapshotManifest snapshot) {
-        if (snapshot.config().isEmpty()) {
+    static List<IndexedMembership> withSnapshotMembership(
+            List<IndexedMembership> memberships, SnapshotManifest snapshot) {
+        if (snapshot.membership().isEmpty()) {
             return memberships;
         }
-        IndexedMembership inForce = snapshot.config().get();
+        IndexedMembership inForce = snapshot.membership().get();
         List<IndexedMembership> result = new ArrayList<>(memberships);
         result.removeIf(c -> c.index() >= inForce.index() && c.index() <= snapshot.index());
         result.add(inForce);
@@ -149,7 +150,7 @@ final class MembershipFile implements Closeable {
         return true;
     }
 
-    private static List<IndexedMembership> newestOf(List<IndexedMembership> memberships) {
+    private static List<IndexedMembership> limitToNewestMemberships(List<IndexedMembership> memberships) {
         return List.copyOf(memberships.subList(Math.max(0, memberships.size() - MEMBERSHIPS_MAX), memberships.size()));
     }
 

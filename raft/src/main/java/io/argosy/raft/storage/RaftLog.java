@@ -103,13 +103,13 @@ public interface RaftLog extends Closeable {
      * Returns the first index of the segment that contains the given index. Peers use it to copy older entries one
      * segment at a time.
      */
-    long segmentStart(long index);
+    long firstIndexOfSegmentContaining(long index);
 
     /**
      * Returns whether the term that {@link #terms()} gives for the index is reliable. For a corrupt entry, it may be
      * only a guess.
      */
-    boolean termKnown(long index);
+    boolean isTermKnown(long index);
 
     /**
      * Returns whether the term of the entry before the index is reliably known. For the entry just before the log, that
@@ -137,7 +137,7 @@ public interface RaftLog extends Closeable {
      * Returns the names of the segment files whose entries are intact, but whose redundant metadata (a header copy or
      * record trailer) is corrupt. Such segments must be rewritten, like those with corrupt entries.
      */
-    List<String> degradedFiles();
+    List<String> filesWithCorruptMetadata();
 
     /** Verifies all segments in one pass, and records any corruption. */
     void verify() throws IOException;

@@ -30,7 +30,7 @@ final class ReopeningReadChannel implements Closeable {
     /** Reads at the position, and returns the number of bytes read or -1 at the end of the file. */
     int read(ByteBuffer target, long position) throws IOException {
         while (true) {
-            FileChannel current = current();
+            FileChannel current = currentChannel();
             try {
                 return current.read(target, position);
             } catch (ClosedByInterruptException e) {
@@ -43,7 +43,7 @@ final class ReopeningReadChannel implements Closeable {
     }
 
     /** Returns the channel, reopening it if necessary. Synchronized so that it is reopened only once. */
-    private synchronized FileChannel current() throws IOException {
+    private synchronized FileChannel currentChannel() throws IOException {
         if (closed) {
             throw new ClosedChannelException();
         }

@@ -78,7 +78,7 @@ public final class SegmentDump {
             Optional<SegmentRecordHeader> batch = readRecordHeader(position, epoch);
             if (batch.isEmpty() || position + batch.get().unpaddedBytes() > endPosition) {
                 long next = nextHeaderPosition(position + SECTOR_BYTES, epoch);
-                if (!isZero(position, next)) {
+                if (!isRangeAllZeros(position, next)) {
                     String detail = "no intact record up to position " + next;
                     sink.accept(next == endPosition ? new TrailingData(position) : new CorruptData(position, detail));
                 }
@@ -98,14 +98,14 @@ public final class SegmentDump {
     }
 
     private Optional<SegmentRecordHeader> readRecordHeader(long position, long epoch) throws IOException {
-        return SegmentRecordHeader.decode(load(position, HEADER_BYTES), 0, checksums, epoch, position);
+        return SegmentRecordHeader.decode(readBytesAt(position, HEADER_BYTES), 0, checksums, epoch, position);
     }
 
     private void reportCorrupt(long position, String detail) {
         sink.accept(new CorruptData(position, detail));
     }
 
-    private ByteBuffer load(long position, int bytes) throws IOException {
+    private ByteBuffer readBytesAt(long position, int bytes) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(bytes);
         file.readFully(buffer, position);
         return buffer.clear();
@@ -118,7 +118,7 @@ public final class SegmentDump {
         }
         sink.accept(new RecordHead(position, batch.firstIndex(), batch.lastIndex(), batch.term(), batch.recordBytes()));
         long bodyPosition = position + HEADER_BYTES;
-        ByteBuffer body = load(bodyPosition, batch.bodyBytes());
+        ByteBuffer body = readBytesAt(bodyPosition, batch.bodyBytes());
         while (body.hasRemaining()) {
             int frame = body.position();
             long at = bodyPosition + frame;
@@ -148,9 +148,9 @@ public final class SegmentDump {
     }
 
     /** Returns whether the range contains only zeros, as preallocated space does. */
-    private boolean isZero(long from, long to) throws IOException {
+    private boolean isRangeAllZeros(long from, long to) throws IOException {
         for (long at = from; at < to; at += READ_WINDOW_BYTES) {
-            ByteBuffer bytes = load(at, (int) Math.min(READ_WINDOW_BYTES, to - at));
+            ByteBuffer bytes = readBytesAt(at, (int) Math.min(READ_WINDOW_BYTES, to - at));
             while (bytes.hasRemaining()) {
                 if (bytes.get() != 0) {
                     return false;

@@ -26,7 +26,8 @@ final class SegmentDurabilityRewriter {
     private SegmentDurabilityRewriter() {}
 
     /** Writes a byte range of the segment file back in place and fsyncs it, so that the range is durable on return. */
-    static void run(Disk disk, Path directory, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
+    static void rewriteAndFsyncRange(Disk disk, Path directory, Disk.DiskFile file, long epoch, long from, long to)
+            throws IOException {
         ByteBuffer aside = ByteBuffer.allocate(
                 BACKUP_HEADER_BYTES + (int) Math.min(REWRITE_BYTES_MAX, Math.max(0, to - from)) + 4);
         long at = from;
@@ -41,7 +42,7 @@ final class SegmentDurabilityRewriter {
             aside.clear().putInt(MAGIC).putLong(epoch).putLong(at).putInt(count).position(BACKUP_HEADER_BYTES + count);
             aside.putInt(Checksums.of(aside, 0, aside.position())).flip();
             saveBackup(disk, directory, aside);
-            write(file, aside, at, count);
+            writeBackupToSegment(file, aside, at, count);
             at += count;
         }
         file.force();
@@ -59,7 +60,8 @@ final class SegmentDurabilityRewriter {
         }
     }
 
-    private static void write(Disk.DiskFile file, ByteBuffer aside, long at, int count) throws IOException {
+    private static void writeBackupToSegment(Disk.DiskFile file, ByteBuffer aside, long at, int count)
+            throws IOException {
         ByteBuffer bytes = aside.duplicate().position(BACKUP_HEADER_BYTES).limit(BACKUP_HEADER_BYTES + count);
         file.write(new ByteBuffer[] {bytes}, 1, at);
         file.force();
@@ -91,7 +93,7 @@ final class SegmentDurabilityRewriter {
         long at = interrupted.getLong(12);
         int count = interrupted.getInt(20);
         if (interrupted.getLong(4) == epoch && at + count <= file.sizeBytes()) {
-            write(file, interrupted, at, count);
+            writeBackupToSegment(file, interrupted, at, count);
             log.info("completed an interrupted rewrite of the end of the log position={} bytes={}", at, count);
         }
     }

@@ -13,14 +13,14 @@ import java.util.Optional;
  * @param epoch a random number chosen when the segment was created, which seeds all its record checksums
  * @param prevTerm the term of the entry before the first index
  * @param previousSegment the previous segment
- * @param config the membership in effect before the first index
+ * @param membership the membership in effect before the first index
  */
 record SegmentHeader(
         long epoch,
         long firstIndex,
         long prevTerm,
         PreviousSegment previousSegment,
-        Optional<IndexedMembership> config) {
+        Optional<IndexedMembership> membership) {
 
     /**
      * The state of the preceding segment file at the time when this segment was created.
@@ -53,7 +53,7 @@ record SegmentHeader(
 
     ByteBuffer encode() {
         ByteBuffer copy = ByteBuffer.allocate(BYTES_PER_HEADER_COPY);
-        ByteBuffer members = config.map(c -> c.membership().encode()).orElse(ByteBuffer.allocate(0));
+        ByteBuffer members = membership.map(c -> c.membership().encode()).orElse(ByteBuffer.allocate(0));
         if (members.remaining() > BYTES_PER_HEADER_COPY - FIXED_BYTES - 4) {
             throw new IllegalStateException("membership of " + members.remaining() + " bytes");
         }
@@ -65,7 +65,7 @@ record SegmentHeader(
                 .putLong(previousSegment.epoch())
                 .putInt(previousSegment.chainCrc());
         previousSegment.truncations().encode(copy);
-        copy.putLong(config.map(IndexedMembership::index).orElse(0L))
+        copy.putLong(membership.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members);
         copy.putInt(BYTES_PER_HEADER_COPY - 4, Checksums.of(copy, 0, BYTES_PER_HEADER_COPY - 4))

@@ -16,10 +16,10 @@ final class SegmentIndex {
 
     static final int INTERVAL_BYTES = 32 << 10;
 
-    private long[] indexes = new long[16];
-    private long[] positions = new long[16];
+    private long[] entryIndexes = new long[16];
+    private long[] filePositions = new long[16];
     private int count;
-    private long[] discontinuities = new long[0];
+    private long[] nonContiguousEntryIndexes = new long[0];
 
     /**
      * The result of looking up an entry in the sparse index.
@@ -33,21 +33,21 @@ final class SegmentIndex {
     record ReadPosition(long index, long position, long endIndex, long nextIndex, long nextPosition) {}
 
     synchronized void add(long index, long position) {
-        if (count > 0 && indexes[count - 1] == index) {
-            positions[count - 1] = position;
+        if (count > 0 && entryIndexes[count - 1] == index) {
+            filePositions[count - 1] = position;
             return;
         }
-        if (count == indexes.length) {
-            indexes = Arrays.copyOf(indexes, count * 2);
-            positions = Arrays.copyOf(positions, count * 2);
+        if (count == entryIndexes.length) {
+            entryIndexes = Arrays.copyOf(entryIndexes, count * 2);
+            filePositions = Arrays.copyOf(filePositions, count * 2);
         }
-        indexes[count] = index;
-        positions[count++] = position;
+        entryIndexes[count] = index;
+        filePositions[count++] = position;
     }
 
     /** Adds the position unless the last indexed one is less than {@link #INTERVAL_BYTES} away. */
-    synchronized void maybeAdd(long index, long position) {
-        if (count == 0 || position - positions[count - 1] >= INTERVAL_BYTES) {
+    synchronized void addIfIntervalReached(long index, long position) {
+        if (count == 0 || position - filePositions[count - 1] >= INTERVAL_BYTES) {
             add(index, position);
         }
     }
@@ -57,23 +57,24 @@ final class SegmentIndex {
      * or corruption. Readers cannot find such an entry by scanning forward.
      */
     synchronized void addDiscontinuity(long index, long position) {
-        if (discontinuities.length == 0 || discontinuities[discontinuities.length - 1] < index) {
-            discontinuities = Arrays.copyOf(discontinuities, discontinuities.length + 1);
-            discontinuities[discontinuities.length - 1] = index;
+        if (nonContiguousEntryIndexes.length == 0
+                || nonContiguousEntryIndexes[nonContiguousEntryIndexes.length - 1] < index) {
+            nonContiguousEntryIndexes = Arrays.copyOf(nonContiguousEntryIndexes, nonContiguousEntryIndexes.length + 1);
+            nonContiguousEntryIndexes[nonContiguousEntryIndexes.length - 1] = index;
         }
         add(index, position);
     }
 
     /** Removes the positions from the log index on. The next entry will be written at {@code nextPosition}. */
     synchronized void truncateFrom(long index, long nextPosition) {
-        while (count > 0 && indexes[count - 1] >= index) {
+        while (count > 0 && entryIndexes[count - 1] >= index) {
             count--;
         }
-        int left = discontinuities.length;
-        while (left > 0 && discontinuities[left - 1] >= index) {
+        int left = nonContiguousEntryIndexes.length;
+        while (left > 0 && nonContiguousEntryIndexes[left - 1] >= index) {
             left--;
         }
-        discontinuities = Arrays.copyOf(discontinuities, left);
+        nonContiguousEntryIndexes = Arrays.copyOf(nonContiguousEntryIndexes, left);
         addDiscontinuity(index, nextPosition);
     }
 
@@ -83,7 +84,7 @@ final class SegmentIndex {
      * therefore copies from the scan the position of the first entry after each such gap.
      */
     void mergeDiscontinuities(SegmentIndex scanned) {
-        long[][] found = scanned.copy();
+        long[][] found = scanned.copyArrays();
         for (long index : found[2]) {
             int at = Arrays.binarySearch(found[0], index);
             mergeDiscontinuities(index, found[1][at]);
@@ -91,42 +92,44 @@ final class SegmentIndex {
     }
 
     private synchronized void mergeDiscontinuities(long index, long position) {
-        int at = Arrays.binarySearch(discontinuities, index);
+        int at = Arrays.binarySearch(nonContiguousEntryIndexes, index);
         if (at < 0) {
-            long[] more = Arrays.copyOf(discontinuities, discontinuities.length + 1);
-            System.arraycopy(discontinuities, -at - 1, more, -at, discontinuities.length + at + 1);
+            long[] more = Arrays.copyOf(nonContiguousEntryIndexes, nonContiguousEntryIndexes.length + 1);
+            System.arraycopy(nonContiguousEntryIndexes, -at - 1, more, -at, nonContiguousEntryIndexes.length + at + 1);
             more[-at - 1] = index;
-            discontinuities = more;
+            nonContiguousEntryIndexes = more;
         }
-        int point = Arrays.binarySearch(indexes, 0, count, index);
+        int point = Arrays.binarySearch(entryIndexes, 0, count, index);
         if (point >= 0) {
-            positions[point] = position;
+            filePositions[point] = position;
             return;
         }
         add(index, position);
         for (int i = count - 1; i > -point - 1; i--) {
-            indexes[i] = indexes[i - 1];
-            positions[i] = positions[i - 1];
+            entryIndexes[i] = entryIndexes[i - 1];
+            filePositions[i] = filePositions[i - 1];
         }
-        indexes[-point - 1] = index;
-        positions[-point - 1] = position;
+        entryIndexes[-point - 1] = index;
+        filePositions[-point - 1] = position;
     }
 
     synchronized ReadPosition locate(long index) {
-        int at = Arrays.binarySearch(indexes, 0, count, index);
+        int at = Arrays.binarySearch(entryIndexes, 0, count, index);
         int point = at >= 0 ? at : -at - 2;
-        int next = Arrays.binarySearch(discontinuities, index);
+        int next = Arrays.binarySearch(nonContiguousEntryIndexes, index);
         int end = next >= 0 ? next + 1 : -next - 1;
         return new ReadPosition(
-                indexes[point],
-                positions[point],
-                end < discontinuities.length ? discontinuities[end] : Long.MAX_VALUE,
-                point + 1 < count ? indexes[point + 1] : Long.MAX_VALUE,
-                point + 1 < count ? positions[point + 1] : Long.MAX_VALUE);
+                entryIndexes[point],
+                filePositions[point],
+                end < nonContiguousEntryIndexes.length ? nonContiguousEntryIndexes[end] : Long.MAX_VALUE,
+                point + 1 < count ? entryIndexes[point + 1] : Long.MAX_VALUE,
+                point + 1 < count ? filePositions[point + 1] : Long.MAX_VALUE);
     }
 
-    synchronized long[][] copy() {
-        return new long[][] {Arrays.copyOf(indexes, count), Arrays.copyOf(positions, count), discontinuities.clone()};
+    synchronized long[][] copyArrays() {
+        return new long[][] {
+            Arrays.copyOf(entryIndexes, count), Arrays.copyOf(filePositions, count), nonContiguousEntryIndexes.clone()
+        };
     }
 
     /**
@@ -144,7 +147,7 @@ final class SegmentIndex {
             breaks[i] = in.getLong();
         }
         synchronized (result) {
-            result.discontinuities = breaks;
+            result.nonContiguousEntryIndexes = breaks;
         }
         return result;
     }

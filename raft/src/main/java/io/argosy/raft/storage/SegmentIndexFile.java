@@ -19,7 +19,7 @@ record SegmentIndexFile(
         long lastIndex,
         long endPosition,
         int chainCrc,
-        SegmentRecordHeader.TruncationSummary truncations,
+        SegmentRecordHeader.TruncationSummary truncationSummary,
         List<TermStart> terms,
         List<IndexedMembership> memberships,
         SegmentIndex index) {
@@ -27,7 +27,7 @@ record SegmentIndexFile(
     private static final int MAGIC = 0x41524758;
 
     ByteBuffer encode() {
-        long[][] places = index.copy();
+        long[][] places = index.copyArrays();
         List<ByteBuffer> members =
                 memberships.stream().map(c -> c.membership().encode()).toList();
         int configBytes = members.stream().mapToInt(m -> 12 + m.remaining()).sum();
@@ -42,7 +42,7 @@ record SegmentIndexFile(
                 + places[2].length * 8
                 + 4);
         out.putInt(MAGIC).putLong(epoch).putLong(lastIndex).putLong(endPosition).putInt(chainCrc);
-        truncations.encode(out);
+        truncationSummary.encode(out);
         out.putInt(terms.size());
         terms.forEach(t -> out.putLong(t.firstIndex()).putLong(t.term()));
         out.putInt(memberships.size());

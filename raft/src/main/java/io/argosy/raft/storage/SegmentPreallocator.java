@@ -28,7 +28,7 @@ final class SegmentPreallocator implements Closeable {
      * How far ahead of the write position the file is preallocated, in chunks. A chunk is 1 MiB with the default
      * segment size.
      */
-    private static final int AHEAD_CHUNKS = 32;
+    private static final int CHUNKS_AHEAD_OF_WRITER = 32;
     /**
      * Preallocation pauses if the log grows by more than this many bytes between two preallocation steps. Steps are 100
      * ms apart, so that is 10 MiB/s. A writer that fast does not benefit from preallocation.
@@ -46,7 +46,7 @@ final class SegmentPreallocator implements Closeable {
     private long writtenPosition;
     private long writtenPositionAtLastStep;
     private int cooldownSteps;
-    private long zeroingStart = -1;
+    private long zeroingStartPosition = -1;
     private boolean closed;
 
     /**
@@ -104,7 +104,7 @@ final class SegmentPreallocator implements Closeable {
      *
      * @return false if there is nothing to do until the log writer advances
      */
-    boolean step(ByteBuffer zeros, long usableBytes) throws IOException {
+    boolean preallocateNextChunk(ByteBuffer zeros, long usableBytes) throws IOException {
         long from;
         synchronized (this) {
             cooldownSteps = writtenPosition - writtenPositionAtLastStep > WRITE_BURST_THRESHOLD_BYTES
@@ -118,7 +118,7 @@ final class SegmentPreallocator implements Closeable {
                     ? zeroedPosition
                     : align(writtenPosition + CHUNKS_AHEAD_OF_WRITER_MIN * chunkBytes);
             if (closed
-                    || from - writtenPosition >= AHEAD_CHUNKS * chunkBytes
+                    || from - writtenPosition >= CHUNKS_AHEAD_OF_WRITER * chunkBytes
                     || from + chunkBytes > fileBytesMax
                     || usableBytes < USABLE_BYTES_MIN) {
                 return false;
@@ -126,7 +126,7 @@ final class SegmentPreallocator implements Closeable {
             if (from - writtenPosition < CHUNKS_AHEAD_OF_WRITER_MIN * chunkBytes) {
                 from = align(writtenPosition + CHUNKS_AHEAD_OF_WRITER_MIN * chunkBytes);
             }
-            zeroingStart = from;
+            zeroingStartPosition = from;
         }
         try {
             file.write(new ByteBuffer[] {zeros.duplicate().clear().limit((int) chunkBytes)}, 1, from);
@@ -134,7 +134,7 @@ final class SegmentPreallocator implements Closeable {
         } finally {
             synchronized (this) {
                 zeroedPosition = Math.max(zeroedPosition, from + chunkBytes);
-                zeroingStart = -1;
+                zeroingStartPosition = -1;
                 notifyAll();
             }
         }
@@ -155,7 +155,7 @@ final class SegmentPreallocator implements Closeable {
 
     /** Waits until no zeros are being written before file position {@code to}. */
     private synchronized void awaitZeroing(long to) throws IOException {
-        while (zeroingStart >= 0 && to > zeroingStart) {
+        while (zeroingStartPosition >= 0 && to > zeroingStartPosition) {
             try {
                 wait();
             } catch (InterruptedException e) {

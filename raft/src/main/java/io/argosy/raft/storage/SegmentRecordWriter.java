@@ -43,7 +43,7 @@ final class SegmentRecordWriter {
     private boolean directIoAllowed = true;
 
     private final ByteBuffer[] writeBuffers = new ByteBuffer[1];
-    private final PendingIndexPoints points = new PendingIndexPoints();
+    private final PendingIndexPoints pendingIndexPoints = new PendingIndexPoints();
 
     private LogSegment segment;
     private SegmentPreallocator preallocator;
@@ -115,7 +115,7 @@ final class SegmentRecordWriter {
     void write(List<LogEntry> entries) throws IOException {
         startPosition = position;
         startChainCrc = chainCrc;
-        points.clear();
+        pendingIndexPoints.clear();
         directIoBlockBytes =
                 directIoAllowed ? segment.file().directIoBlockBytes(bytesOf(entries)) : OptionalInt.empty();
         resetStaging(0);
@@ -178,7 +178,8 @@ final class SegmentRecordWriter {
         for (int i = from; i < to; i++) {
             LogEntry entry = entries.get(i);
             hasConfig |= entry.type() == EntryType.CONFIG;
-            points.maybeAdd(entry.index(), i == from ? recordPosition : position + stagingBuffer.position());
+            pendingIndexPoints.addIfIntervalReached(
+                    entry.index(), i == from ? recordPosition : position + stagingBuffer.position());
             entry.encodeHeader(stagingBuffer);
             stagingBuffer.put(entry.payload());
         }
@@ -199,7 +200,7 @@ final class SegmentRecordWriter {
                         chainCrc,
                         (int) (recordPosition - syncedPosition),
                         checksums.value(),
-                        segment.truncations,
+                        segment.truncationSummary,
                         0)
                 .encode(stagingBuffer, start, checksums, segment.header.epoch(), recordPosition);
         SegmentRecordHeader.encodeTrailer(
@@ -285,7 +286,7 @@ final class SegmentRecordWriter {
 
     /** Makes the written records visible to readers of the segment. */
     void publishToReaders(long lastIndex) {
-        points.moveTo(segment.index);
+        pendingIndexPoints.moveTo(segment.index);
         segment.chainCrc = chainCrc;
         segment.lastIndex = lastIndex;
         segment.endPosition = position;
@@ -301,7 +302,7 @@ final class SegmentRecordWriter {
             count = 0;
         }
 
-        void maybeAdd(long index, long position) {
+        void addIfIntervalReached(long index, long position) {
             if (count > 0 && position - positions[count - 1] < SegmentIndex.INTERVAL_BYTES) {
                 return;
             }
@@ -315,7 +316,7 @@ final class SegmentRecordWriter {
 
         void moveTo(SegmentIndex index) {
             for (int i = 0; i < count; i++) {
-                index.maybeAdd(indexes[i], positions[i]);
+                index.addIfIntervalReached(indexes[i], positions[i]);
             }
         }
     }

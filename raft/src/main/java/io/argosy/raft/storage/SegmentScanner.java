@@ -61,9 +61,9 @@ final class SegmentScanner {
     private long position = SegmentHeader.BYTES;
     private long nextIndex;
     private int chainCrc;
-    private SegmentRecordHeader.TruncationSummary truncations = SegmentRecordHeader.TruncationSummary.NONE;
+    private SegmentRecordHeader.TruncationSummary truncationSummary = SegmentRecordHeader.TruncationSummary.NONE;
     private boolean endsWithTruncation;
-    private boolean trailerLost;
+    private boolean hasCorruptTrailer;
     private long lastLostIndex;
 
     /**
@@ -85,9 +85,10 @@ final class SegmentScanner {
      *
      * @param syncedPosition the file position before which everything was durable
      * @param lastIndex the last log index at that position, or 0 if it is unknown
-     * @param truncations the log truncations recorded before that position
+     * @param truncationSummary the log truncations recorded before that position
      */
-    record DurabilityProof(long syncedPosition, long lastIndex, SegmentRecordHeader.TruncationSummary truncations) {
+    record DurabilityProof(
+            long syncedPosition, long lastIndex, SegmentRecordHeader.TruncationSummary truncationSummary) {
         static final DurabilityProof NONE = new DurabilityProof(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
     }
 
@@ -128,8 +129,8 @@ final class SegmentScanner {
         return chainCrc;
     }
 
-    SegmentRecordHeader.TruncationSummary truncations() {
-        return truncations;
+    SegmentRecordHeader.TruncationSummary truncationSummary() {
+        return truncationSummary;
     }
 
     /**
@@ -149,8 +150,8 @@ final class SegmentScanner {
     }
 
     /** Returns whether some record has a corrupt trailer but is otherwise intact. */
-    boolean trailerLost() {
-        return trailerLost;
+    boolean hasCorruptTrailer() {
+        return hasCorruptTrailer;
     }
 
     SegmentScanner run() throws IOException {
@@ -175,18 +176,18 @@ final class SegmentScanner {
 
     private Optional<SegmentRecordHeader> readHeader(long where) throws IOException {
         readBuffer.readAheadBytes(where < verifyEntriesFromPosition ? HEADER_READ_BYTES : ReadBuffer.BYTES);
-        ByteBuffer bytes = readBuffer.bytes(where, SegmentRecordHeader.HEADER_BYTES);
+        ByteBuffer bytes = readBuffer.bufferContaining(where, SegmentRecordHeader.HEADER_BYTES);
         readBuffer.readAheadBytes(ReadBuffer.BYTES);
-        return SegmentRecordHeader.decode(bytes, readBuffer.offset(where), checksums, header.epoch(), where);
+        return SegmentRecordHeader.decode(bytes, readBuffer.offsetInBuffer(where), checksums, header.epoch(), where);
     }
 
     private Optional<SegmentRecordHeader.RecordTrailer> readTrailer(long where) throws IOException {
         if (where + SegmentRecordHeader.TRAILER_BYTES > endPosition) {
             return Optional.empty();
         }
-        ByteBuffer bytes = readBuffer.bytes(where, SegmentRecordHeader.TRAILER_BYTES);
+        ByteBuffer bytes = readBuffer.bufferContaining(where, SegmentRecordHeader.TRAILER_BYTES);
         return SegmentRecordHeader.RecordTrailer.decode(
-                bytes, readBuffer.offset(where), checksums, header.epoch(), where);
+                bytes, readBuffer.offsetInBuffer(where), checksums, header.epoch(), where);
     }
 
     private boolean isNextRecord(SegmentRecordHeader batch) {
@@ -200,18 +201,18 @@ final class SegmentScanner {
 
     private boolean applyTruncation(SegmentRecordHeader batch) {
         applyLostTruncations(batch.truncations(), 1);
-        truncations = batch.truncations();
+        truncationSummary = batch.truncations();
         // This record truncates the log at some index, which proves that all earlier entries existed. Report any of
         // them that the scan has not found as corrupt.
         markCorrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
-        discardFrom(batch.firstIndex(), position + batch.recordBytes());
+        discardEntriesFrom(batch.firstIndex(), position + batch.recordBytes());
         advancePast(batch);
         endsWithTruncation = true;
         return true;
     }
 
-    private void discardFrom(long from, long nextPosition) {
+    private void discardEntriesFrom(long from, long nextPosition) {
         index.truncateFrom(from, nextPosition);
         terms.removeIf(t -> t.firstIndex() >= from);
         memberships.removeIf(c -> c.index() >= from);
@@ -249,7 +250,7 @@ final class SegmentScanner {
 
     private boolean scanEntriesRecord(SegmentRecordHeader batch) throws IOException {
         if (position + batch.recordBytes() <= verifyEntriesFromPosition && !batch.hasMembershipEntry()) {
-            index.maybeAdd(batch.firstIndex(), position);
+            index.addIfIntervalReached(batch.firstIndex(), position);
             recordTermStart(batch.firstIndex(), batch.term());
             advancePast(batch);
             return true;
@@ -276,7 +277,7 @@ final class SegmentScanner {
         memberships.addAll(found);
         recordTermStart(batch.firstIndex(), batch.term());
         advancePast(batch);
-        trailerLost |= bad.isEmpty() && !trailer;
+        hasCorruptTrailer |= bad.isEmpty() && !trailer;
         if (!followed || !trailer) {
             // Index the next record's position explicitly, because a reader cannot scan forward across this damaged
             // record.
@@ -296,8 +297,8 @@ final class SegmentScanner {
             SegmentRecordHeader batch, List<CorruptRange> bad, List<IndexedMembership> found, List<Long> frames)
             throws IOException {
         long bodyStart = position + SegmentRecordHeader.HEADER_BYTES;
-        ByteBuffer bytes = readBuffer.bytes(bodyStart, batch.bodyBytes());
-        int start = readBuffer.offset(bodyStart);
+        ByteBuffer bytes = readBuffer.bufferContaining(bodyStart, batch.bodyBytes());
+        int start = readBuffer.offsetInBuffer(bodyStart);
         ByteBuffer body = bytes.duplicate().limit(start + batch.bodyBytes()).position(start);
         checksums.reset();
         long expected = batch.firstIndex();
@@ -345,9 +346,9 @@ final class SegmentScanner {
     }
 
     private void addToIndex(SegmentRecordHeader batch, List<Long> frames) {
-        index.maybeAdd(batch.firstIndex(), position);
+        index.addIfIntervalReached(batch.firstIndex(), position);
         for (int i = 0; i < frames.size(); i++) {
-            index.maybeAdd(batch.firstIndex() + i, frames.get(i));
+            index.addIfIntervalReached(batch.firstIndex() + i, frames.get(i));
         }
     }
 
@@ -376,8 +377,8 @@ final class SegmentScanner {
                 // The record with the corrupt header was a log truncation. Its intact trailer says where the log was
                 // truncated.
                 position += trailer.recordBytes();
-                discardFrom(trailer.lastIndex() + 1, position);
-                truncations = truncations.withTruncation(nextIndex);
+                discardEntriesFrom(trailer.lastIndex() + 1, position);
+                truncationSummary = truncationSummary.withTruncation(nextIndex);
                 endsWithTruncation = true;
             }
             chainCrc = trailer.recordHeaderCrc();
@@ -387,14 +388,14 @@ final class SegmentScanner {
                 && (behind.syncedPosition() > position || proof.syncedPosition() > position)) {
             SegmentRecordHeader next = behind.firstHeader().get();
             applyLostTruncations(next.truncations(), next.kind() == SegmentRecordHeader.RecordKind.TRUNCATE ? 1 : 0);
-            truncations = next.truncations();
+            truncationSummary = next.truncations();
             long from = next.firstIndex();
             if (from > nextIndex) {
                 markCorrupt(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
                 nextIndex = from;
                 index.addDiscontinuity(from, behind.firstPosition());
             } else {
-                discardFrom(from, behind.firstPosition());
+                discardEntriesFrom(from, behind.firstPosition());
             }
             position = behind.firstPosition();
             chainCrc = next.prevChainCrc();
@@ -402,9 +403,9 @@ final class SegmentScanner {
         }
         if (proof.syncedPosition() > position) {
             lastLostIndex = proof.lastIndex();
-            applyLostTruncations(proof.truncations(), 0);
+            applyLostTruncations(proof.truncationSummary(), 0);
             if (proof.lastIndex() < lastIndex()) {
-                discardFrom(proof.lastIndex() + 1, position);
+                discardEntriesFrom(proof.lastIndex() + 1, position);
             }
         }
         return false;
@@ -416,8 +417,8 @@ final class SegmentScanner {
      * truncation may have removed.
      */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
-        if (known.count() - seenNext > truncations.count() && known.lowestIndex() < nextIndex) {
-            discardFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
+        if (known.count() - seenNext > truncationSummary.count() && known.lowestIndex() < nextIndex) {
+            discardEntriesFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
         }
     }
 
@@ -447,8 +448,8 @@ final class SegmentScanner {
         long searchTo = Math.min(endPosition, Math.max(from, proof.syncedPosition())) + INTACT_RECORD_SEARCH_BYTES;
         for (long where = from; where < Math.min(endPosition, searchTo); ) {
             int length = (int) Math.min(ReadBuffer.BYTES, endPosition - where);
-            ByteBuffer bytes = readBuffer.bytes(where, length);
-            int start = readBuffer.offset(where);
+            ByteBuffer bytes = readBuffer.bufferContaining(where, length);
+            int start = readBuffer.offsetInBuffer(where);
             int scanned = length == endPosition - where ? length : length - SegmentRecordHeader.HEADER_BYTES;
             for (int i = 0; i < scanned; i++) {
                 byte b = bytes.get(start + i);
@@ -510,10 +511,10 @@ final class SegmentScanner {
         }
 
         /**
-         * Returns a buffer that contains {@code count} bytes of the file from the position on. {@link #offset} says
+         * Returns a buffer that contains {@code count} bytes of the file from the position on. {@link #offsetInBuffer} says
          * where they start in the buffer. The buffer is valid until the next call.
          */
-        ByteBuffer bytes(long position, int count) throws IOException {
+        ByteBuffer bufferContaining(long position, int count) throws IOException {
             if (position < start || position + count > start + length) {
                 if (count > buffer.capacity()) {
                     buffer = ByteBuffer.allocate(count);
@@ -549,7 +550,7 @@ final class SegmentScanner {
             }
         }
 
-        int offset(long position) {
+        int offsetInBuffer(long position) {
             return (int) (position - start);
         }
     }

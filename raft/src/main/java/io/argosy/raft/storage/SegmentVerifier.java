@@ -30,7 +30,7 @@ final class SegmentVerifier implements Closeable {
         this.segment = acquired;
         // Remember the segment's truncation count now, before the scan reads where the segment ends. In this order,
         // isResultValid() detects every truncation that happens during the verification.
-        this.truncationsAtStart = acquired.truncations;
+        this.truncationsAtStart = acquired.truncationSummary;
         this.scan = newScanner(acquired);
     }
 
@@ -42,7 +42,7 @@ final class SegmentVerifier implements Closeable {
         return new SegmentScanner(
                 new SegmentScanner.ScannedFile(segment.file(), segment.fileName(), true),
                 segment.header,
-                new SegmentScanner.DurabilityProof(end, last, segment.truncations),
+                new SegmentScanner.DurabilityProof(end, last, segment.truncationSummary),
                 end,
                 0);
     }
@@ -71,7 +71,7 @@ final class SegmentVerifier implements Closeable {
 
     /** Returns false if the segment was truncated during the verification. */
     boolean isResultValid() {
-        return segment.truncations.equals(truncationsAtStart);
+        return segment.truncationSummary.equals(truncationsAtStart);
     }
 
     /** Verifies about {@code bytesMax} more bytes, and returns the number of bytes read. */
@@ -86,7 +86,7 @@ final class SegmentVerifier implements Closeable {
     /** Returns whether both copies of the file header, and the trailer of each record, are intact. */
     boolean areHeadersAndTrailersIntact() {
         try {
-            return !scan.trailerLost() && SegmentHeader.areBothCopiesIntact(segment.file());
+            return !scan.hasCorruptTrailer() && SegmentHeader.areBothCopiesIntact(segment.file());
         } catch (IOException e) {
             log.warn("a header of a log file cannot be read file={}", segment.fileName(), e);
             return false;

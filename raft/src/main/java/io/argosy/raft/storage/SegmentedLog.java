@@ -59,7 +59,7 @@ final class SegmentedLog implements RaftLog {
     private volatile long truncationCount;
     private volatile SegmentPreallocator preallocator;
     /** The latest checkpoint of how far the log is durable. The copy on disk may be older. */
-    private volatile DurableLogEndMark mark;
+    private volatile DurableLogEndMark durableLogEnd;
 
     private volatile boolean logEndCheckpointSaved;
     private volatile Optional<IOException> failure = Optional.empty();
@@ -92,7 +92,7 @@ final class SegmentedLog implements RaftLog {
         acquireToWrite(active);
         this.preallocator = newPreallocator(active);
         this.writer = new SegmentRecordWriter(active, preallocator);
-        this.mark = currentLogEndCheckpoint();
+        this.durableLogEnd = currentLogEndCheckpoint();
     }
 
     /** The directory, settings and spare files from which segments are created. */
@@ -162,7 +162,7 @@ final class SegmentedLog implements RaftLog {
         Optional<DurableLogEndMark> mark = tail.value().flatMap(DurableLogEndMark::decode);
         Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.directory());
         if (memberships.isPresent() && kept.isPresent()) {
-            memberships.get().merge(kept.get());
+            memberships.get().mergeSnapshotMembership(kept.get());
         }
         LogRecovery recovery = new LogRecovery(files, mark, memberships.map(MembershipFile::newestMemberships));
         LogRecovery.RecoveredLog found = recovery.run();
@@ -174,7 +174,8 @@ final class SegmentedLog implements RaftLog {
                         ? memberships.get()
                         : MembershipFile.rebuild(files.disk(), files.directory(), found.memberships()));
         kept.filter(snapshot -> snapshot.index() <= result.lastIndex)
-                .ifPresent(snapshot -> result.configs = MembershipFile.merged(result.configs, snapshot));
+                .ifPresent(
+                        snapshot -> result.configs = MembershipFile.withSnapshotMembership(result.configs, snapshot));
         result.saveLogEndCheckpoint();
         recovery.deleteStaleSegments();
         return result;
@@ -210,8 +211,8 @@ final class SegmentedLog implements RaftLog {
      * to the snapshot's index are committed and cannot be truncated.
      */
     void mergeMembership(SnapshotManifest snapshot) throws IOException {
-        configs = MembershipFile.merged(configs, snapshot);
-        recordMemberships();
+        configs = MembershipFile.withSnapshotMembership(configs, snapshot);
+        saveMembershipFile();
     }
 
     /** Adds the initial membership to the history if log entry 1, which normally supplies it, is corrupt. */
@@ -230,7 +231,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public long segmentStart(long index) {
+    public long firstIndexOfSegmentContaining(long index) {
         List<LogSegment> all = segments;
         return Math.max(firstIndex, all.get(findSegment(all, index)).firstIndex());
     }
@@ -293,24 +294,24 @@ final class SegmentedLog implements RaftLog {
         try {
             writer.write(entries);
         } catch (DiskFullException e) {
-            rollBack();
+            rollBackWrite();
             throw e;
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
         publishAppendedEntries(entries);
-        recordMemberships();
+        saveMembershipFile();
     }
 
     /**
      * Saves the newest memberships to their backup file. Called after every membership change, before the change's log
      * entry is acknowledged.
      */
-    void recordMemberships() throws IOException {
+    void saveMembershipFile() throws IOException {
         try {
             memberships.save(configs);
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
     }
 
@@ -323,11 +324,11 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    private void rollBack() throws IOException {
+    private void rollBackWrite() throws IOException {
         try {
             writer.rollBack();
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
     }
 
@@ -362,10 +363,10 @@ final class SegmentedLog implements RaftLog {
         try {
             activeSegment().file().force();
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
         writer.onSynced();
-        mark = currentLogEndCheckpoint();
+        durableLogEnd = currentLogEndCheckpoint();
         logEndCheckpointSaved = false;
         onSynced.run();
     }
@@ -379,7 +380,7 @@ final class SegmentedLog implements RaftLog {
                 writer.syncedPosition(),
                 lastIndex,
                 lastTerm(),
-                active.truncations,
+                active.truncationSummary,
                 corruption.firstPossiblyTornIndex(),
                 corruption.lastPossiblyTornIndex());
     }
@@ -398,7 +399,7 @@ final class SegmentedLog implements RaftLog {
             // Set the "saved" flag before reading the checkpoint to save. If the log is fsynced concurrently, that
             // clears the flag again, so the newer checkpoint is saved next time.
             logEndCheckpointSaved = true;
-            logEndCheckpointFile.save(mark.encode());
+            logEndCheckpointFile.save(durableLogEnd.encode());
         }
     }
 
@@ -410,7 +411,7 @@ final class SegmentedLog implements RaftLog {
     private void saveCheckpointToBothSlots() throws IOException {
         synchronized (logEndCheckpointFile) {
             logEndCheckpointSaved = true;
-            logEndCheckpointFile.saveToBothSlots(mark.encode());
+            logEndCheckpointFile.saveToBothSlots(durableLogEnd.encode());
         }
     }
 
@@ -430,7 +431,7 @@ final class SegmentedLog implements RaftLog {
     boolean preallocateAndShrinkSpares() throws IOException {
         long usableBytes = disk.usableBytes(directory);
         boolean cut = spares.shrinkSurplusFile(segments.size(), sizeBytes(), usableBytes);
-        return preallocator.step(zeroBuffer, usableBytes) || cut;
+        return preallocator.preallocateNextChunk(zeroBuffer, usableBytes) || cut;
     }
 
     private void roll() throws IOException {
@@ -439,11 +440,11 @@ final class SegmentedLog implements RaftLog {
         LogSegment next;
         try {
             next = LogRecovery.newSegment(
-                    logDirectory(), lastIndex + 1, lastTerm(), sealed.asPredecessor(), lastConfig());
+                    logDirectory(), lastIndex + 1, lastTerm(), sealed.summaryForNextSegmentHeader(), lastMembership());
         } catch (DiskFullException e) {
             throw e;
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
         try {
             preallocator.close();
@@ -451,7 +452,7 @@ final class SegmentedLog implements RaftLog {
             setSegmentsAndActivateLast(copyAndAdd(segments, next));
             saveIndex(sealed);
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
         log.info(
                 "segment sealed file={} firstIndex={} lastIndex={}", sealed.fileName(), sealed.firstIndex(), lastIndex);
@@ -461,7 +462,7 @@ final class SegmentedLog implements RaftLog {
         return new LogDirectory(disk, directory, segmentBytes, segmentEpochGenerator, spares);
     }
 
-    private Optional<IndexedMembership> lastConfig() {
+    private Optional<IndexedMembership> lastMembership() {
         List<IndexedMembership> all = configs;
         return all.isEmpty() ? Optional.empty() : Optional.of(all.get(all.size() - 1));
     }
@@ -548,9 +549,9 @@ final class SegmentedLog implements RaftLog {
         } catch (DiskFullException e) {
             throw e;
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
-        recordMemberships();
+        saveMembershipFile();
     }
 
     private void truncate(List<LogSegment> all, int kept, long index) throws IOException {
@@ -572,10 +573,10 @@ final class SegmentedLog implements RaftLog {
         segment.endPosition = nextPosition;
         segment.lastIndex = index - 1;
         segment.chainCrc = recordChain;
-        segment.truncations = segment.truncations.withTruncation(index);
+        segment.truncationSummary = segment.truncationSummary.withTruncation(index);
         terms = terms.stream().filter(t -> t.firstIndex() < index).toList();
         configs = configs.stream().filter(c -> c.index() < index).toList();
-        corruption.clearFrom(index);
+        corruption.clearCorruptionFrom(index);
         if (reopened) {
             preallocator.close();
             setSegmentsAndActivateLast(all.subList(0, kept + 1));
@@ -585,7 +586,7 @@ final class SegmentedLog implements RaftLog {
         incrementTruncationCount();
         // Save the checkpoint of the log's durable end before deleting files, so that it never refers to a missing
         // segment.
-        mark = currentLogEndCheckpoint();
+        durableLogEnd = currentLogEndCheckpoint();
         saveCheckpointToBothSlots();
         deleteSegmentsNewestFirst(segment.firstIndex() + 1);
         for (LogSegment gone : all.subList(kept + 1, all.size())) {
@@ -614,7 +615,7 @@ final class SegmentedLog implements RaftLog {
         List<LogSegment> all = segments;
         disk.delete(directory.resolve(LogSegment.baseFileName(index) + LogSegment.INDEX_SUFFIX));
         LogSegment next = LogRecovery.newSegment(
-                logDirectory(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, configBefore(index));
+                logDirectory(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, membershipBefore(index));
         preallocator.close();
         deleteSegmentsNewestFirst(index + 1);
 
@@ -622,10 +623,10 @@ final class SegmentedLog implements RaftLog {
         lastIndex = index - 1;
         terms = List.of(new TermStart(index - 1, prevTerm));
         configs = configs.stream().filter(c -> c.index() < index).toList();
-        corruption.clearFrom(index);
+        corruption.clearCorruptionFrom(index);
         setSegmentsAndActivateLast(List.of(next));
         incrementTruncationCount();
-        mark = currentLogEndCheckpoint();
+        durableLogEnd = currentLogEndCheckpoint();
         saveCheckpointToBothSlots();
         for (LogSegment gone : all) {
             gone.releaseLogReference();
@@ -640,7 +641,7 @@ final class SegmentedLog implements RaftLog {
     private void deleteSegmentsNewestFirst(long fromIndex) throws IOException {
         List<Long> left = logDirectory(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
-            deleteFile(left.get(i));
+            deleteSegmentAndIndexFiles(left.get(i));
             disk.syncDirectory(directory);
         }
     }
@@ -660,7 +661,7 @@ final class SegmentedLog implements RaftLog {
         return firsts;
     }
 
-    private void deleteFile(long first) throws IOException {
+    private void deleteSegmentAndIndexFiles(long first) throws IOException {
         disk.delete(directory.resolve(LogSegment.baseFileName(first) + LogSegment.INDEX_SUFFIX));
         disk.delete(directory.resolve(LogSegment.baseFileName(first) + LogSegment.SUFFIX));
     }
@@ -682,7 +683,7 @@ final class SegmentedLog implements RaftLog {
                         segment.chainCrc,
                         0,
                         0,
-                        segment.truncations.withTruncation(index),
+                        segment.truncationSummary.withTruncation(index),
                         0)
                 .encode(record, 0, checksums, segment.header.epoch(), at);
         SegmentRecordHeader.encodeTrailer(
@@ -756,15 +757,15 @@ final class SegmentedLog implements RaftLog {
         long from = first.firstIndex();
         try {
             firstIndex = from;
-            mark = currentLogEndCheckpoint();
+            durableLogEnd = currentLogEndCheckpoint();
             saveLogEndCheckpoint();
             segments = List.copyOf(all.subList(dropped, all.size()));
             List<TermStart> left = new ArrayList<>();
             left.add(new TermStart(from - 1, termAt(from - 1)));
             terms.stream().filter(t -> t.firstIndex() >= from).forEach(left::add);
             terms = List.copyOf(left);
-            configs = LogRecovery.configsFrom(from, configs);
-            corruption.clearBelow(from);
+            configs = LogRecovery.membershipsInEffectFrom(from, configs);
+            corruption.clearCorruptionBelow(from);
             for (LogSegment gone : all.subList(0, dropped)) {
                 gone.releaseLogReference();
             }
@@ -772,14 +773,14 @@ final class SegmentedLog implements RaftLog {
             List<Long> others = logDirectory(0, from - 1);
             if (!others.isEmpty()) {
                 for (long old : others) {
-                    deleteFile(old);
+                    deleteSegmentAndIndexFiles(old);
                 }
                 disk.syncDirectory(directory);
             }
             logEndCheckpointSaved = false; // Makes the background thread delete unneeded trimmed segment files.
             onSynced.run();
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
         log.info("segments trimmed count={} firstIndex={}", dropped, from);
     }
@@ -790,7 +791,7 @@ final class SegmentedLog implements RaftLog {
         try {
             return spares.deleteAll();
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
     }
 
@@ -807,23 +808,23 @@ final class SegmentedLog implements RaftLog {
             lastIndex = index;
             terms = List.of(new TermStart(index, term));
             configs = config.map(List::of).orElse(List.of());
-            corruption.clearFrom(0);
+            corruption.clearCorruptionFrom(0);
             preallocator.close();
             for (long first : logDirectory(0, Long.MAX_VALUE)) {
-                deleteFile(first);
+                deleteSegmentAndIndexFiles(first);
             }
             disk.syncDirectory(directory);
             setSegmentsAndActivateLast(List.of(LogRecovery.newSegment(
                     logDirectory(), index + 1, term, SegmentHeader.PreviousSegment.NONE, config)));
-            mark = currentLogEndCheckpoint();
+            durableLogEnd = currentLogEndCheckpoint();
             saveLogEndCheckpoint();
-            recordMemberships();
+            saveMembershipFile();
             incrementTruncationCount();
             for (LogSegment segment : all) {
                 segment.releaseLogReference();
             }
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         }
         log.info("the log starts again after a snapshot index={} term={}", index, term);
     }
@@ -849,12 +850,12 @@ final class SegmentedLog implements RaftLog {
         configs = List.copyOf(known);
         CorruptRange lost = new CorruptRange(activeSegment().fileName(), lastIndex + 1, index, detail);
         LogSegment next = LogRecovery.newSegment(
-                logDirectory(), index + 1, lastTerm(), activeSegment().asPredecessor(), lastConfig());
+                logDirectory(), index + 1, lastTerm(), activeSegment().summaryForNextSegmentHeader(), lastMembership());
         corruption.reportCorruption(lost, this::firstIndex);
         lastIndex = index;
         preallocator.close();
         setSegmentsAndActivateLast(copyAndAdd(segments, next));
-        mark = currentLogEndCheckpoint();
+        durableLogEnd = currentLogEndCheckpoint();
         saveLogEndCheckpoint();
     }
 
@@ -875,8 +876,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public boolean termKnown(long index) {
-        return index >= firstIndex && index <= lastIndex && corruption.termKnown(index);
+    public boolean isTermKnown(long index) {
+        return index >= firstIndex && index <= lastIndex && corruption.isTermKnown(index);
     }
 
     @Override
@@ -884,8 +885,8 @@ final class SegmentedLog implements RaftLog {
         return corruption.isPossiblyTorn(index);
     }
 
-    private Optional<IndexedMembership> configBefore(long index) {
-        return LogRecovery.configBefore(index, configs);
+    private Optional<IndexedMembership> membershipBefore(long index) {
+        return LogRecovery.membershipBefore(index, configs);
     }
 
     /** Implements {@link ReplicaStore#rollIfCorrupt}. Writer thread only. */
@@ -898,16 +899,17 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public List<String> degradedFiles() {
+    public List<String> filesWithCorruptMetadata() {
         List<LogSegment> all = segments;
-        return corruption.degradedSegments().stream()
+        return corruption.segmentsWithCorruptMetadata().stream()
                 .filter(all::contains)
                 .map(LogSegment::fileName)
                 .toList();
     }
 
     ReplacementSegment beginReplacementSegment(IndexRange range, long prevTerm) throws IOException {
-        return ReplacementSegment.begin(logDirectory(), range, prevTerm, configBefore(range.from()), truncationCount);
+        return ReplacementSegment.begin(
+                logDirectory(), range, prevTerm, membershipBefore(range.from()), truncationCount);
     }
 
     /**
@@ -938,7 +940,7 @@ final class SegmentedLog implements RaftLog {
                         && rangesToRepair().contains(patch.range()));
         // Determine the term of the entry that follows the replacement segment. If corruption has made that term
         // unknown, assume at least the replacement's last term, because terms never decrease.
-        long termBehind = termKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
+        long termBehind = isTermKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
         if (!fits || !repairPlanner().areTermsConsistent(made.terms, from, to) || made.lastIndex != to) {
             return false;
         }
@@ -947,9 +949,9 @@ final class SegmentedLog implements RaftLog {
         incrementTruncationCount();
         try {
             insertReplacementSegment(made, from, to, termBehind);
-            recordMemberships();
+            saveMembershipFile();
         } catch (IOException e) {
-            throw fail(e);
+            throw recordFatalIoError(e);
         } finally {
             incrementTruncationCount();
         }
@@ -964,7 +966,7 @@ final class SegmentedLog implements RaftLog {
         // later. Such files exist if their headers were unreadable.
         List<Long> unreadable = logDirectory(from + 1, to);
         for (long first : unreadable) {
-            deleteFile(first);
+            deleteSegmentAndIndexFiles(first);
         }
         if (!unreadable.isEmpty()) {
             disk.syncDirectory(directory);
@@ -976,7 +978,7 @@ final class SegmentedLog implements RaftLog {
         segment.endPosition = aside.endPosition;
         segment.lastIndex = to;
         segment.chainCrc = aside.chainCrc;
-        segment.truncations = aside.truncations;
+        segment.truncationSummary = aside.truncationSummary;
         Optional<LogSegment> replaced =
                 segments.stream().filter(s -> s.firstIndex() == from).findFirst();
         List<LogSegment> after = new ArrayList<>(segments);
@@ -994,12 +996,12 @@ final class SegmentedLog implements RaftLog {
         if (from < firstIndex || corruption.hasPossiblyTornEntries(from, to)) {
             firstIndex = Math.min(firstIndex, from);
             corruption.clearPossiblyTorn(from, to);
-            mark = currentLogEndCheckpoint();
+            durableLogEnd = currentLogEndCheckpoint();
             saveLogEndCheckpoint();
         }
         saveIndex(segment);
         if (replaced.isPresent()) {
-            corruption.clearDegraded(replaced.get());
+            corruption.clearCorruptMetadata(replaced.get());
             replaced.get().releaseLogReference();
         }
     }
@@ -1016,7 +1018,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** Records an I/O error and returns it. After the first error, the log rejects all writes (R30). */
-    synchronized IOException fail(IOException e) {
+    synchronized IOException recordFatalIoError(IOException e) {
         if (failure.isEmpty()) {
             // Run the listener first, because another thread may halt the process once it sees the failure.
             onFailed.run();
@@ -1201,7 +1203,7 @@ final class SegmentedLog implements RaftLog {
             if (believed) {
                 mergeScanResult(segment, scan, found);
                 if (spareLost && segment != activeSegment()) {
-                    corruption.reportDegraded(segment);
+                    corruption.reportCorruptMetadata(segment);
                 }
             }
         }
@@ -1250,7 +1252,7 @@ final class SegmentedLog implements RaftLog {
             if (logEndCheckpointFile.areSlotsIntact()) {
                 return false;
             }
-            logEndCheckpointFile.saveToBothSlots(mark.encode());
+            logEndCheckpointFile.saveToBothSlots(durableLogEnd.encode());
             return true;
         }
     }

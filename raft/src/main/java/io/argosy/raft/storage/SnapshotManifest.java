@@ -16,15 +16,16 @@ import java.util.regex.Pattern;
  * {@code package-info}.
  *
  * @param term the term of the entry at the index
- * @param config the membership in effect at the index (R25)
+ * @param membership the membership in effect at the index (R25)
  */
-public record SnapshotManifest(long index, long term, Optional<IndexedMembership> config, List<SnapshotFile> files) {
+public record SnapshotManifest(
+        long index, long term, Optional<IndexedMembership> membership, List<SnapshotFile> files) {
 
     /** Limits the memory that a peer's manifest can make this replica allocate. */
     static final int FILES_MAX = 100_000;
 
     private static final int MAGIC = 0x41524750;
-    private static final int FORMAT = 1;
+    private static final int FORMAT_VERSION = 1;
     private static final int NAME_BYTES_MAX = 255;
     /** Allows only plain file names, which cannot escape the snapshot directory. */
     private static final Pattern FILE_NAME_PATTERN = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]*");
@@ -67,17 +68,17 @@ public record SnapshotManifest(long index, long term, Optional<IndexedMembership
     }
 
     public ByteBuffer encode() {
-        ByteBuffer members = config.map(c -> c.membership().encode()).orElse(ByteBuffer.allocate(0));
+        ByteBuffer members = membership.map(c -> c.membership().encode()).orElse(ByteBuffer.allocate(0));
         int bytes = 4 + 4 + 8 + 8 + 8 + 4 + members.remaining() + 4 + 4;
         for (SnapshotFile file : files) {
             bytes += 2 + file.name().length() + 12;
         }
         ByteBuffer out = ByteBuffer.allocate(bytes)
                 .putInt(MAGIC)
-                .putInt(FORMAT)
+                .putInt(FORMAT_VERSION)
                 .putLong(index)
                 .putLong(term)
-                .putLong(config.map(IndexedMembership::index).orElse(0L))
+                .putLong(membership.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members)
                 .putInt(files.size());
@@ -98,7 +99,7 @@ public record SnapshotManifest(long index, long term, Optional<IndexedMembership
         if (in.remaining() < 44
                 || in.getInt(end) != Checksums.of(in, in.position(), end - in.position())
                 || in.getInt() != MAGIC
-                || in.getInt() != FORMAT) {
+                || in.getInt() != FORMAT_VERSION) {
             return Optional.empty();
         }
         try {

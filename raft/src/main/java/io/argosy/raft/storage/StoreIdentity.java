@@ -19,7 +19,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
 
     static final String FILE_NAME = "identity";
     private static final int MAGIC = 0x41524749;
-    private static final int FORMAT = 1;
+    private static final int FORMAT_VERSION = 1;
     /** Adds a recovery epoch. Written only after a forced recovery of the Raft group. */
     private static final int FORMAT_WITH_RECOVERY_EPOCH = 2;
 
@@ -34,7 +34,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
         ByteBuffer members = joinedGroup.map(a -> a.membership().encode()).orElse(ByteBuffer.allocate(0));
         ByteBuffer out = ByteBuffer.allocate(4 + 4 + 16 + 4 + name.length + 4 + members.remaining() + 8 + 4);
         out.putInt(MAGIC)
-                .putInt(recoveryEpoch == 0 ? FORMAT : FORMAT_WITH_RECOVERY_EPOCH)
+                .putInt(recoveryEpoch == 0 ? FORMAT_VERSION : FORMAT_WITH_RECOVERY_EPOCH)
                 .putLong(storeUuid.getMostSignificantBits())
                 .putLong(storeUuid.getLeastSignificantBits())
                 .putInt(name.length)
@@ -70,7 +70,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
                             + " replica from its group and add it again empty.");
         }
         int format = in.getInt();
-        if (format != FORMAT && format != FORMAT_WITH_RECOVERY_EPOCH) {
+        if (format != FORMAT_VERSION && format != FORMAT_WITH_RECOVERY_EPOCH) {
             throw new CorruptStoreException(path + " has format " + format + ", this version reads up to "
                     + FORMAT_WITH_RECOVERY_EPOCH + ": start a newer version.");
         }

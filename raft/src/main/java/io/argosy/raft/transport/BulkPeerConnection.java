@@ -21,7 +21,7 @@ final class BulkPeerConnection implements AutoCloseable {
     private final InetSocketAddress address;
     private final PeerProver prover;
     private final int inboundBytesMax;
-    private Optional<AuthenticatedChannel> current = Optional.empty();
+    private Optional<AuthenticatedChannel> currentChannel = Optional.empty();
     private boolean closed;
 
     private record AuthenticatedChannel(ManagedChannel channel, CompletableFuture<Void> authentication) {}
@@ -39,7 +39,7 @@ final class BulkPeerConnection implements AutoCloseable {
                         used.channel, TIMEOUT_MILLIS, (stub, response) -> stub.bulk(request, response)))
                 .whenComplete((response, failure) -> {
                     if (failure != null) {
-                        discard(used);
+                        discardChannel(used);
                     }
                 });
     }
@@ -48,24 +48,24 @@ final class BulkPeerConnection implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("closed");
         }
-        if (current.isEmpty()) {
+        if (currentChannel.isEmpty()) {
             ManagedChannel channel = prover.connect(address, inboundBytesMax);
-            current = Optional.of(new AuthenticatedChannel(channel, prover.authenticate(channel)));
+            currentChannel = Optional.of(new AuthenticatedChannel(channel, prover.authenticate(channel)));
         }
-        return current.get();
+        return currentChannel.get();
     }
 
-    private synchronized void discard(AuthenticatedChannel failed) {
+    private synchronized void discardChannel(AuthenticatedChannel failed) {
         failed.channel.shutdownNow();
-        if (current.isPresent() && current.get().channel == failed.channel) {
-            current = Optional.empty();
+        if (currentChannel.isPresent() && currentChannel.get().channel == failed.channel) {
+            currentChannel = Optional.empty();
         }
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        current.ifPresent(c -> c.channel.shutdownNow());
-        current = Optional.empty();
+        currentChannel.ifPresent(c -> c.channel.shutdownNow());
+        currentChannel = Optional.empty();
     }
 }

@@ -101,7 +101,7 @@ final class DuplicatePeerDetector {
         return copy != null && copy.incarnation == incarnation;
     }
 
-    List<String> recentDuplicates(long nowNanos) {
+    List<String> describeRecentDuplicates(long nowNanos) {
         return duplicates.values().stream()
                 .filter(copy -> nowNanos - copy.seenNanos < REPORT_WINDOW_NANOS)
                 .map(DuplicateProcess::description)

@@ -110,7 +110,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final Map<ReplicaId, Map<PeerStreamKind, OutboundPeerStream>> outboundStreams = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, InetSocketAddress> learnedAddresses = new ConcurrentHashMap<>();
-    private final Map<StreamKey, InboundStream> inbound = new ConcurrentHashMap<>();
+    private final Map<StreamKey, InboundStream> inboundStreams = new ConcurrentHashMap<>();
 
     private volatile Optional<Membership> membership = Optional.empty();
     private volatile Optional<Server> server = Optional.empty();
@@ -159,7 +159,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     public void start(PeerListener peerListener) {
         listener = Optional.of(peerListener);
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(config.listenAddress(), inboundBytesMax);
-        authenticator.secureListener(builder);
+        authenticator.enableTlsAndAuthentication(builder);
         builder.addService(MarshallerOverrides.withAliasingMarshaller(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(extraServices);
         try {
@@ -299,11 +299,12 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public CompletableFuture<StoreDescription> describeStore(ReplicaId peer) {
-        return describe(peer).thenApply(GrpcPeerTransport::decode);
+        return requestStoreDescription(peer).thenApply(GrpcPeerTransport::decode);
     }
 
-    private CompletableFuture<DescribeStoreResponse> describe(ReplicaId peer) {
-        return call(peer, (stub, response) -> stub.describeStore(DescribeStoreRequest.getDefaultInstance(), response));
+    private CompletableFuture<DescribeStoreResponse> requestStoreDescription(ReplicaId peer) {
+        return callOverTemporaryConnection(
+                peer, (stub, response) -> stub.describeStore(DescribeStoreRequest.getDefaultInstance(), response));
     }
 
     @Override
@@ -313,7 +314,8 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .setMembership(encodeMembership(adopted))
                 .setRecoveryEpoch(recoveryEpoch.getAsLong())
                 .build();
-        CompletableFuture<AdoptGroupResponse> done = call(peer, (stub, response) -> stub.adoptGroup(request, response));
+        CompletableFuture<AdoptGroupResponse> done =
+                callOverTemporaryConnection(peer, (stub, response) -> stub.adoptGroup(request, response));
         return done.thenApply(response -> null);
     }
 
@@ -366,7 +368,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      */
     private void closeStreamsFromOtherIncarnations(ReplicaId peer) {
         for (PeerStreamKind kind : PeerStreamKind.values()) {
-            InboundStream stream = inbound.get(new StreamKey(peer, kind));
+            InboundStream stream = inboundStreams.get(new StreamKey(peer, kind));
             if (stream != null && duplicateDetector.hasOtherIncarnation(peer, stream.incarnation)) {
                 stream.closeWithError(
                         Status.ABORTED.withDescription("another process responds at the address of replica " + peer));
@@ -395,7 +397,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /** Uses a temporary connection, for rare requests that may be needed before the Raft streams exist. */
-    private <T> CompletableFuture<T> call(ReplicaId peer, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
+    private <T> CompletableFuture<T> callOverTemporaryConnection(
+            ReplicaId peer, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
         Optional<InetSocketAddress> address = addressOf(peer);
         if (address.isEmpty()) {
             return failedFuture(new IllegalArgumentException("no address is known for replica " + peer));
@@ -471,7 +474,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * peer's data directory.
      */
     public List<String> recentDuplicateProcesses() {
-        return duplicateDetector.recentDuplicates(nanoClock.getAsLong());
+        return duplicateDetector.describeRecentDuplicates(nanoClock.getAsLong());
     }
 
     @Override
@@ -527,7 +530,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
         UUID store = RaftFrameCodec.decodeUuid(open.getFromStoreUuid());
         ReplicaId sender = new ReplicaId(fromId);
-        if (ours.hasStoreMismatch(sender, store)) {
+        if (ours.isMemberWithDifferentStoreUuid(sender, store)) {
             return permissionDenied("replica " + fromId + " is store "
                     + ours.member(sender).orElseThrow().storeUuid() + " in the group of " + us
                     + ", the caller is store " + store);
@@ -736,7 +739,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
             try {
                 if (from.isEmpty()) {
-                    open(frame);
+                    handleHandshakeFrame(frame);
                 } else {
                     peerListener.onMessage(from.get(), RaftFrameCodec.decode(frame));
                 }
@@ -746,7 +749,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        private void open(RaftFrame frame) throws BadFrameException {
+        private void handleHandshakeFrame(RaftFrame frame) throws BadFrameException {
             if (!frame.hasOpen()) {
                 throw new BadFrameException("a stream begins with StreamOpen, not " + frame.getFrameCase());
             }
@@ -765,18 +768,18 @@ public final class GrpcPeerTransport implements PeerTransport {
             ReplicaId sender = new ReplicaId(open.getFromId());
             incarnation = open.getIncarnation();
             if (!duplicateDetector.hasOtherIncarnation(sender, incarnation)) {
-                accept(sender, open);
+                acceptStream(sender, open);
             } else if (duplicateDetector.isDuplicate(sender, incarnation)) {
                 rejectDuplicateProcess(sender, open);
             } else {
                 // The sender is not the process last seen at the peer's address, so it is either the restarted peer or
                 // a duplicate. Ask the process at that address for its ID. This can be asynchronous, because the sender
                 // sends nothing until its stream is accepted.
-                var unused = describe(sender).whenComplete((there, failure) -> {
+                var unused = requestStoreDescription(sender).whenComplete((there, failure) -> {
                     if (failure == null && there.getIncarnation() != 0 && there.getIncarnation() != incarnation) {
                         rejectDuplicateProcess(sender, open);
                     } else {
-                        accept(sender, open);
+                        acceptStream(sender, open);
                     }
                 });
             }
@@ -796,10 +799,10 @@ public final class GrpcPeerTransport implements PeerTransport {
             closeWithError(Status.PERMISSION_DENIED.withDescription(text), trailers);
         }
 
-        private void accept(ReplicaId sender, StreamOpen open) {
+        private void acceptStream(ReplicaId sender, StreamOpen open) {
             from = Optional.of(sender);
             learnAddress(sender, open.getFromAddress());
-            InboundStream older = inbound.put(new StreamKey(sender, kind), this);
+            InboundStream older = inboundStreams.put(new StreamKey(sender, kind), this);
             if (older != null) {
                 older.closeWithError(Status.ABORTED.withDescription("the peer opened a newer stream"));
             }
@@ -828,13 +831,13 @@ public final class GrpcPeerTransport implements PeerTransport {
                     responses.onError(status.asRuntimeException(trailers));
                 }
             }
-            from.ifPresent(sender -> inbound.remove(new StreamKey(sender, kind), this));
+            from.ifPresent(sender -> inboundStreams.remove(new StreamKey(sender, kind), this));
         }
 
         @Override
         public void onError(Throwable failure) {
             done = true;
-            from.ifPresent(sender -> inbound.remove(new StreamKey(sender, kind), this));
+            from.ifPresent(sender -> inboundStreams.remove(new StreamKey(sender, kind), this));
         }
 
         @Override
@@ -845,7 +848,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                     responses.onCompleted();
                 }
             }
-            from.ifPresent(sender -> inbound.remove(new StreamKey(sender, kind), this));
+            from.ifPresent(sender -> inboundStreams.remove(new StreamKey(sender, kind), this));
         }
     }
 }

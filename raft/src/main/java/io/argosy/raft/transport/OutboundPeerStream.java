@@ -101,7 +101,7 @@ final class OutboundPeerStream {
     private final StreamListener listener;
     private final long queueBytesMax;
 
-    private Optional<ConnectionAttempt> current = Optional.empty();
+    private Optional<ConnectionAttempt> currentAttempt = Optional.empty();
     private long backoffMillis;
     private boolean closed;
     private String lastFailureReason = "";
@@ -135,7 +135,7 @@ final class OutboundPeerStream {
                 return;
             }
             attempt = new ConnectionAttempt(context.prover().connect(address, context.inboundBytesMax()));
-            current = Optional.of(attempt);
+            currentAttempt = Optional.of(attempt);
         }
         var unused = context.prover().authenticate(attempt.channel).whenComplete((proved, failure) -> {
             if (failure == null) {
@@ -152,7 +152,7 @@ final class OutboundPeerStream {
     }
 
     private synchronized Optional<ConnectionAttempt> currentAttempt() {
-        return current;
+        return currentAttempt;
     }
 
     /**
@@ -168,9 +168,9 @@ final class OutboundPeerStream {
         Optional<ConnectionAttempt> attempt;
         synchronized (this) {
             closed = true;
-            attempt = current;
+            attempt = currentAttempt;
         }
-        attempt.ifPresent(ConnectionAttempt::finish);
+        attempt.ifPresent(ConnectionAttempt::closeGracefully);
     }
 
     void awaitClosed(long timeoutMillis) throws InterruptedException {
@@ -190,7 +190,7 @@ final class OutboundPeerStream {
             if (closed) {
                 return;
             }
-            current = Optional.empty();
+            currentAttempt = Optional.empty();
             if (wasOpen) {
                 // Reconnect immediately, to learn quickly whether the peer has died (the connection is refused) or only
                 // the stream broke.
@@ -203,7 +203,7 @@ final class OutboundPeerStream {
             logFailure(status, wasOpen);
         }
         try {
-            knockAt.ifPresent(peerAddress -> context.timer().execute(() -> probe(peerAddress)));
+            knockAt.ifPresent(peerAddress -> context.timer().execute(() -> probePeerPort(peerAddress)));
             var unused = context.timer().schedule(this::dial, delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             log.debug("not redialing, the transport is closed peer={} kind={}", peer, kind);
@@ -214,7 +214,7 @@ final class OutboundPeerStream {
      * Checks whether a process still listens at the peer's address. Uses a plain socket, because connecting a gRPC
      * channel takes ten times as long.
      */
-    private void probe(SocketAddress peerAddress) {
+    private void probePeerPort(SocketAddress peerAddress) {
         try (Socket socket = new Socket()) {
             socket.connect(peerAddress, CONNECT_PROBE_TIMEOUT_MILLIS);
         } catch (IOException e) {
@@ -416,7 +416,7 @@ final class OutboundPeerStream {
             scheduleReconnect(status, wasOpen, knockAt);
         }
 
-        void finish() {
+        void closeGracefully() {
             synchronized (this) {
                 if (!ended) {
                     ended = true;

@@ -22,14 +22,14 @@ final class OutboundRaftFrame {
     /** The size of the buffer for entry headers, and for the rare payload that has no backing array. */
     private static final int SCRATCH_BYTES = 128;
 
-    private final byte[] prefix;
+    private final byte[] bytesBeforeEntries;
     private final List<LogEntry> entries;
     private final int sizeBytes;
 
-    private OutboundRaftFrame(byte[] prefix, List<LogEntry> entries, int entriesBytes) {
-        this.prefix = prefix;
+    private OutboundRaftFrame(byte[] bytesBeforeEntries, List<LogEntry> entries, int entriesBytes) {
+        this.bytesBeforeEntries = bytesBeforeEntries;
         this.entries = entries;
-        this.sizeBytes = prefix.length + entriesBytes;
+        this.sizeBytes = bytesBeforeEntries.length + entriesBytes;
     }
 
     static OutboundRaftFrame of(RaftFrame frame) {
@@ -73,7 +73,7 @@ final class OutboundRaftFrame {
     }
 
     private void writeTo(OutputStream target) throws IOException {
-        target.write(prefix);
+        target.write(bytesBeforeEntries);
         if (entries.isEmpty()) {
             return;
         }

@@ -76,7 +76,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void equalWindowHashesMatchInEitherArrivalOrder() {
+    void equalLeaderAndLocalHashesAreAcceptedInEitherArrivalOrder() {
         divergence.onLeaderHash(LEADER, 1024, 11);
         divergence.onApplied(1024, 11);
         divergence.onApplied(2048, 22);

@@ -86,7 +86,7 @@ class FullDiskTest {
     }
 
     @Test
-    void followerReportsAFullDiskAndCampaignsIfNeeded() {
+    void followerWithAFullDiskNotifiesTheLeaderAndDelaysCampaigning() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
         node.core.setDiskFull(true);
 

@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 class LostEntriesTest {
 
     /** Entries 4 and 5 of term 2 are lost, and may never have been durable. */
-    private static final LostEntryRange TORN = new LostEntryRange(4, 5, true, true);
+    private static final LostEntryRange TORN_RANGE = new LostEntryRange(4, 5, true, true);
     /** The lost entries were durable once. */
-    private static final LostEntryRange CORRUPT = new LostEntryRange(4, 5, true, false);
+    private static final LostEntryRange CORRUPT_RANGE = new LostEntryRange(4, 5, true, false);
     /** The lost entries were durable once, and their terms are unknown. */
     private static final LostEntryRange RANGE_WITH_UNKNOWN_TERMS = new LostEntryRange(4, 5, false, false);
 
@@ -55,7 +55,7 @@ class LostEntriesTest {
 
         @Test
         void replicaVotesAsIfItStillHadItsLostEntries() {
-            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT_RANGE);
 
             node.receiveAndRun(TWO, vote(3, 4, 2));
 
@@ -64,8 +64,8 @@ class LostEntriesTest {
         }
 
         @Test
-        void voterReportsThatAllEntriesBeyondTheCandidatesLogAreLost() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+        void voteRejectionReportsThatTheVoterIsAheadOnlyByLostEntries() {
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
 
             node.receiveAndRun(TWO, vote(3, 3, 1));
 
@@ -74,8 +74,8 @@ class LostEntriesTest {
         }
 
         @Test
-        void readableEntryIsNotAbandoned() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+        void voterRejectsACandidateThatWouldDiscardAReadableEntry() {
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
 
             node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 2, 1));
 
@@ -83,8 +83,8 @@ class LostEntriesTest {
         }
 
         @Test
-        void durableEntryIsNeverAbandoned() {
-            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
+        void voterRejectsACandidateThatWouldDiscardACorruptFsyncedEntry() {
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT_RANGE);
 
             node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
 
@@ -93,7 +93,7 @@ class LostEntriesTest {
 
         @Test
         void tornEntriesAreAbandonedIfNoReplicaHasThem() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
 
             node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
 
@@ -103,7 +103,7 @@ class LostEntriesTest {
         /** The entry may have been repaired in the meantime. */
         @Test
         void noEntryIsAbandonedDuringSnapshotInstall() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
             node.core.requestSnapshot(2);
             assertThat(node.core.beginSnapshotInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
 
@@ -128,7 +128,7 @@ class LostEntriesTest {
 
         @Test
         void replicaWithLostEntriesVotesOncePerTerm() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
             node.receive(THREE, vote(3, 5, 2));
 
             node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
@@ -141,8 +141,8 @@ class LostEntriesTest {
     class Campaigning {
 
         @Test
-        void replicaCampaignsWithItsIntactPrefixAndWithoutItsOwnVote() {
-            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
+        void replicaWithLostEntriesCampaignsOnTheIntactLogPrefixWithoutASelfVote() {
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT_RANGE);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
@@ -153,7 +153,7 @@ class LostEntriesTest {
 
         @Test
         void lostEntriesAreAbandonedIfAMajorityNeverHadThem() {
-            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT_RANGE);
             node.core.onPeerStreamOpened(TWO, 12);
 
             node.elect(TWO, THREE);
@@ -170,7 +170,7 @@ class LostEntriesTest {
 
         @Test
         void allVotersMustRespondBeforePossiblyAckedEntriesAreAbandoned() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             assertThat(node.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
@@ -189,7 +189,7 @@ class LostEntriesTest {
 
         @Test
         void groupContinuesIfAllReplicasLostTheSameEntries() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             node.receiveAndRun(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -205,7 +205,7 @@ class LostEntriesTest {
 
         @Test
         void responseFromAnOlderTermDoesNotCountTowardsDiscardingLostEntries() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             node.receiveAndRun(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -219,7 +219,7 @@ class LostEntriesTest {
 
         @Test
         void singleReplicaContinuesWithoutItsTornTail() {
-            RaftCoreFixture node = replicaWithLostEntries(1, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(1, TORN_RANGE);
 
             node.tickUntil(RaftRole.CANDIDATE, 700);
             node.runUntilIdle();
@@ -230,7 +230,7 @@ class LostEntriesTest {
 
         @Test
         void singleReplicaWaitsForAnOperatorIfLostEntriesWereDurable() {
-            RaftCoreFixture node = replicaWithLostEntries(1, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(1, CORRUPT_RANGE);
 
             node.tickFor(3_000);
 
@@ -241,7 +241,7 @@ class LostEntriesTest {
         @Test
         void replicaThatLostCommittedEntriesDoesNotCampaign() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            node.core.onCorruption(List.of(new LostEntryRange(1, 1, true, false), TORN));
+            node.core.onCorruption(List.of(new LostEntryRange(1, 1, true, false), TORN_RANGE));
 
             node.tickFor(3_000);
 
@@ -253,7 +253,7 @@ class LostEntriesTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.winPreVote(TWO);
 
-            node.core.onCorruption(List.of(CORRUPT));
+            node.core.onCorruption(List.of(CORRUPT_RANGE));
             node.receiveAndRun(TWO, new VoteResponse(3, true, false, VoteRejection.NONE));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -316,7 +316,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void majorityThatNeedsTheCorruptReplicaMakesProgress() {
+        void leaderMayOverwriteLostFollowerEntriesAfterADelay() {
             RaftCoreFixture node = followerPastOverwriteDelay(RANGE_WITH_UNKNOWN_TERMS);
 
             AppendResponse behind = responseTo(node, append(3, 6, 3, 3, List.of()));
@@ -351,7 +351,7 @@ class LostEntriesTest {
 
         /** The header of the file after the lost entries says that the last of them was of term 2. */
         @Test
-        void lostEntryWithAProvablyLaterTermThanTheLeadersEntryIsReplacedImmediately() {
+        void lostEntryIsReplacedImmediatelyIfTheLeadersEntryHasALowerTerm() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 2, 2);
             node.core.onCorruption(List.of(new LostEntryRange(4, 5, false, false)));
 
@@ -362,7 +362,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void replicaVotesAsIfItHadItsAbandonedEntriesUntilTheLeadersLogReplacesThem() {
+        void discardedEntriesCountInVoteDecisionsUntilReplacedByTheLeader() {
             RaftCoreFixture node = followerPastOverwriteDelay(RANGE_WITH_UNKNOWN_TERMS);
             node.receive(TWO, append(3, 3, 1, 3, entries(4, 2)));
             RaftOutput.PersistRequest persist = node.takeEffects().persist().orElseThrow();
@@ -386,7 +386,7 @@ class LostEntriesTest {
                     RaftCoreFixture.config(ONE),
                     new RestoredRaftState(
                             new HardState(3, Optional.empty()),
-                            List.of(new IndexedMembership(1, RaftCoreFixture.group(3))),
+                            List.of(new IndexedMembership(1, RaftCoreFixture.membershipOf(3))),
                             6,
                             8,
                             List.of(new TermStart(8, 2)),
@@ -444,7 +444,7 @@ class LostEntriesTest {
             Membership later =
                     node.core.membership().orElseThrow().membership().withFlushMode(RaftConfig.FlushMode.ASYNC);
             List<IndexedMembership> onDisk =
-                    List.of(new IndexedMembership(1, RaftCoreFixture.group(3)), new IndexedMembership(4, later));
+                    List.of(new IndexedMembership(1, RaftCoreFixture.membershipOf(3)), new IndexedMembership(4, later));
             node.receiveAndRun(TWO, append(3, 5, 2, 5, entries(6, 3)));
 
             node.core.onLogRepaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)), onDisk);
@@ -454,7 +454,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void membershipIsNoLongerInEffectWhenARepairReplacesItsEntry() {
+        void membershipIsRevertedWhenLogRepairReplacesTheMembershipEntry() {
             RaftCoreFixture node = replicaWithLostEntries(3, RANGE_WITH_UNKNOWN_TERMS);
             IndexedMembership founding = node.core.membership().orElseThrow();
             Membership later = founding.membership().withFlushMode(RaftConfig.FlushMode.ASYNC);
@@ -469,7 +469,7 @@ class LostEntriesTest {
 
         @Test
         void candidateRestartsItsElectionOnAMembershipChange() {
-            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN_RANGE);
             IndexedMembership founding = node.core.membership().orElseThrow();
             Membership later = founding.membership().withFlushMode(RaftConfig.FlushMode.ASYNC);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -482,10 +482,10 @@ class LostEntriesTest {
         }
 
         @Test
-        void membershipPendingTruncationIsNotAdopted() {
+        void membershipFromAnEntryBeingTruncatedIsIgnored() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.receive(TWO, append(3, 3, 1, 3, entries(4, 3)));
-            Membership dropped = RaftCoreFixture.group(3).withFlushMode(RaftConfig.FlushMode.ASYNC);
+            Membership dropped = RaftCoreFixture.membershipOf(3).withFlushMode(RaftConfig.FlushMode.ASYNC);
 
             node.core.onLogRepaired(
                     List.of(new TermStart(1, 0)),
@@ -525,7 +525,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void snapshotIsNotNeededOnceTheEntryThatBlockedApplyingIsRepaired() {
+        void repairingTheCorruptEntryCancelsTheSnapshotRequest() {
             RaftCoreFixture node = followerWithFiveCommittedEntries();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
             node.core.requestSnapshot(4);
@@ -551,7 +551,7 @@ class LostEntriesTest {
 
         /** The log on disk is empty already, and the core hears of that while something else becomes durable. */
         @Test
-        void entriesAbandonedForASnapshotAreRememberedDuringItsInstallation() {
+        void endOfTheDiscardedLogIsRememberedDuringSnapshotInstall() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             node.core.onCorruption(List.of(new LostEntryRange(4, 6, false, false)));
             assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
@@ -582,7 +582,7 @@ class LostEntriesTest {
 
         /** The guess for the lost term happens to be correct. */
         @Test
-        void snapshotEndingInLostEntriesIsFetchedAndInstalled() {
+        void snapshotWhoseLastIndexIsInALostRangeIsFetchedAndInstalled() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2, 2, 2);
             node.core.onCorruption(List.of(new LostEntryRange(5, 7, false, false)));
 
@@ -616,7 +616,7 @@ class LostEntriesTest {
 
         /** An entry of term 1 that follows the lost ones is whole. */
         @Test
-        void lostEntryWithAProvablyEarlierTermThanTheLeadersEntryIsReplacedImmediately() {
+        void lostEntryIsReplacedImmediatelyIfTheLeadersEntryHasAHigherTerm() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
             node.core.onCorruption(List.of(new LostEntryRange(4, 6, false, false)));
             responseTo(node, append(3, 3, 1, 5, entries(4, 3, 3)));
@@ -625,7 +625,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void abandonedEntriesAreRememberedAcrossRestarts() {
+        void discardedEntriesStillCountInVoteDecisionsAfterARestart() {
             RestoredRaftState whole = RaftCoreFixture.restoredState(3, 3, 0, 1, 1, 2);
             RaftCoreFixture node = new RaftCoreFixture(
                     RaftCoreFixture.config(ONE),

@@ -87,9 +87,9 @@ class MembershipRejectionTextsTest {
     }
 
     @Test
-    void backfillingReplicaBlocksChangesThatCouldLoseTheLastCopy() {
+    void removalAndLeadershipTransferDuringBackfillAreRejectedWithAdviceToWait() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.setLogRange(1, 1);
+        node.core.setAvailableAndNeededLogStart(1, 1);
         reportLogStart(node, TWO, 1);
 
         assertRejected(

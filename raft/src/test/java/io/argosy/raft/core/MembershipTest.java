@@ -7,7 +7,7 @@ import static io.argosy.raft.core.RaftCoreFixture.append;
 import static io.argosy.raft.core.RaftCoreFixture.config;
 import static io.argosy.raft.core.RaftCoreFixture.entries;
 import static io.argosy.raft.core.RaftCoreFixture.entry;
-import static io.argosy.raft.core.RaftCoreFixture.group;
+import static io.argosy.raft.core.RaftCoreFixture.membershipOf;
 import static io.argosy.raft.core.RaftCoreFixture.preVote;
 import static io.argosy.raft.core.RaftCoreFixture.restoredState;
 import static io.argosy.raft.core.RaftCoreFixture.vote;
@@ -85,7 +85,7 @@ class MembershipTest {
     }
 
     private static RaftAdminDecision dryRun(RaftCoreFixture node, MembershipChange change) {
-        return node.core.validate(change, node.now());
+        return node.core.validateMembershipChange(change, node.now());
     }
 
     private static Reason dryRunRejection(RaftCoreFixture node, MembershipChange change) {
@@ -107,7 +107,7 @@ class MembershipTest {
 
     /** Makes all entries from index 1 on needed, and reports that every peer has them. */
     private static void reportCompleteLogs(RaftCoreFixture node) {
-        node.core.setLogRange(1, 1);
+        node.core.setAvailableAndNeededLogStart(1, 1);
         List.of(TWO, THREE, FOUR).forEach(peer -> reportLogStart(node, peer, 1));
     }
 
@@ -179,32 +179,32 @@ class MembershipTest {
         @Tag("R20")
         @Tag("R50")
         void truncationUndoesAMembership() {
-            Membership four = group(3).withLearner(FOURTH_MEMBER);
+            Membership four = membershipOf(3).withLearner(FOURTH_MEMBER);
             RaftCoreFixture node = RaftCoreFixture.withMemberships(
                     ONE,
                     restoredState(3, 2, 0, 2, 2),
                     1,
-                    new IndexedMembership(1, group(3)),
+                    new IndexedMembership(1, membershipOf(3)),
                     new IndexedMembership(3, four));
             assertThat(currentMembership(node)).isEqualTo(four);
 
             node.receive(TWO, append(3, 2, 2, 0, entries(3, 3)));
 
-            assertThat(currentMembership(node)).isEqualTo(group(3));
-            assertThat(node.takeEffects().membership()).contains(new IndexedMembership(1, group(3)));
+            assertThat(currentMembership(node)).isEqualTo(membershipOf(3));
+            assertThat(node.takeEffects().membership()).contains(new IndexedMembership(1, membershipOf(3)));
         }
 
         /** R50: of several memberships that are cut at once the last one before the cut is in force. */
         @Test
         void truncationRevertsTwoMemberships() {
-            Membership four = group(3).withLearner(FOURTH_MEMBER);
+            Membership four = membershipOf(3).withLearner(FOURTH_MEMBER);
             Membership five = four.withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             node.receiveAndRun(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
 
             node.receive(THREE, append(2, 2, 1, 0, List.of(entry(3, 2))));
 
-            assertThat(currentMembership(node)).isEqualTo(group(3));
+            assertThat(currentMembership(node)).isEqualTo(membershipOf(3));
         }
 
         @Test
@@ -292,7 +292,7 @@ class MembershipTest {
             node.runUntilIdle();
             node.rejectAppend(TWO, 12, 8, 0, 2);
             node.ackLastEntry(THREE);
-            node.core.setLogRange(5, 5);
+            node.core.setAvailableAndNeededLogStart(5, 5);
             reportLogStart(node, TWO, 1);
             reportLogStart(node, THREE, 5);
 
@@ -304,7 +304,7 @@ class MembershipTest {
         void backfillingLeaderRemovesNoOtherReplica() {
             RaftCoreFixture node = leaderWithLearner();
             reportCompleteLogs(node);
-            node.core.setLogRange(2, 1);
+            node.core.setAvailableAndNeededLogStart(2, 1);
 
             assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
 
@@ -319,8 +319,10 @@ class MembershipTest {
             long term = node.core.term();
             Membership before = currentMembership(node);
 
-            assertThat(dryRun(node, new Remove(ONE))).isEqualTo(new RaftAdminDecision.Allowed(before.without(ONE)));
-            assertThat(dryRun(node, new Remove(TWO))).isEqualTo(new RaftAdminDecision.Allowed(before.without(TWO)));
+            assertThat(dryRun(node, new Remove(ONE)))
+                    .isEqualTo(new RaftAdminDecision.Allowed(before.withoutMember(ONE)));
+            assertThat(dryRun(node, new Remove(TWO)))
+                    .isEqualTo(new RaftAdminDecision.Allowed(before.withoutMember(TWO)));
             reportLogStart(node, THREE, 2);
             assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.HOLLOW);
             assertThat(dryRunRejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
@@ -338,7 +340,7 @@ class MembershipTest {
         @Test
         void dryRunValidatesLeaderRemovalLikeFollowerRemoval() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.setLogRange(1, 1);
+            node.core.setAvailableAndNeededLogStart(1, 1);
             reportLogStart(node, TWO, 1);
             assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.NOT_HEARD_YET);
             reportLogStart(node, THREE, 1);
@@ -362,7 +364,7 @@ class MembershipTest {
         @Test
         void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogRanges() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.setLogRange(1, 1);
+            node.core.setAvailableAndNeededLogStart(1, 1);
             reportLogStart(node, TWO, 1);
 
             assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.NOT_HEARD_YET);
@@ -378,19 +380,20 @@ class MembershipTest {
             reportCompleteLogs(node);
             reportLogStart(node, THREE, 2);
 
-            node.core.setLogRange(1, 2);
+            node.core.setAvailableAndNeededLogStart(1, 2);
 
             changeMembership(node, new Remove(TWO));
         }
 
         @Test
         void membershipEncodingRoundTrips() {
-            Membership membership = group(3).withLearner(FOURTH_MEMBER)
+            Membership membership = membershipOf(3)
+                    .withLearner(FOURTH_MEMBER)
                     .withPriority(TWO, 200)
-                    .withPromoted(FOUR)
-                    .without(ONE)
+                    .withLearnerPromoted(FOUR)
+                    .withoutMember(ONE)
                     .withLearner(new RaftMember(new ReplicaId(ReplicaId.MAX), new UUID(7, 5), "a:1", "client=b:2", 0))
-                    .without(new ReplicaId(ReplicaId.MAX));
+                    .withoutMember(new ReplicaId(ReplicaId.MAX));
 
             assertThat(Membership.decode(membership.encode())).isEqualTo(membership);
             assertThat(membership.retiredIds()).containsExactly(ONE, new ReplicaId(ReplicaId.MAX));
@@ -462,7 +465,8 @@ class MembershipTest {
         void learnerNeverCampaigns() {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 1, 0, 1));
             four.receiveAndRun(
-                    ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
+                    ONE,
+                    append(1, 2, 1, 2, List.of(configEntry(3, 1, membershipOf(3).withLearner(FOURTH_MEMBER)))));
             four.sentMessages.clear();
 
             four.receive(ONE, new TimeoutNow(1));
@@ -677,13 +681,13 @@ class MembershipTest {
         /** R52, found by simulation: without it {1, 2} hangs when only 1 holds the entry that removes 1. */
         @Test
         @Tag("R52")
-        void replicaWithAnUncommittedRemovalIsElectedWithoutItsOwnVoteAndCommitsIt() {
+        void replicaBeingRemovedCanBeElectedByOtherVotersToCommitTheRemoval() {
             RaftCoreFixture node = RaftCoreFixture.withMemberships(
                     ONE,
                     restoredState(2, 1, 0, 1, 1),
                     2,
-                    new IndexedMembership(1, group(2)),
-                    new IndexedMembership(3, group(2).without(ONE)));
+                    new IndexedMembership(1, membershipOf(2)),
+                    new IndexedMembership(3, membershipOf(2).withoutMember(ONE)));
             node.core.onPeerStreamOpened(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -703,15 +707,15 @@ class MembershipTest {
         @ParameterizedTest
         @ValueSource(longs = {0, 1, 2})
         @Tag("R52")
-        void replicaThatLostItsCommitIndexBecomesLeaderToCommitItsOwnRemoval(long applied) {
+        void replicaBeingRemovedCanBeElectedAfterLosingTheCommitIndex(long applied) {
             Membership initial = new Membership(new UUID(1, 1), List.of(new RaftMember(TWO, new UUID(7, 2))));
             RaftCoreFixture node = RaftCoreFixture.withMemberships(
                     ONE,
                     restoredState(2, 1, 0, 1, 1, 1, 1),
                     applied,
                     new IndexedMembership(1, initial),
-                    new IndexedMembership(3, group(2)),
-                    new IndexedMembership(5, group(2).without(ONE)));
+                    new IndexedMembership(3, membershipOf(2)),
+                    new IndexedMembership(5, membershipOf(2).withoutMember(ONE)));
             node.core.onPeerStreamOpened(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -767,7 +771,9 @@ class MembershipTest {
         @Test
         void replicaWhoseRemovalIsCommittedGetsNoVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receiveAndRun(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
+            node.receiveAndRun(
+                    TWO,
+                    append(1, 2, 1, 3, List.of(configEntry(3, 1, membershipOf(3).withoutMember(THREE)))));
             node.tickFor(290);
             node.sentMessages.clear();
 
@@ -784,7 +790,9 @@ class MembershipTest {
         @Test
         void replicaWhoseRemovalIsNotCommittedMayStillGetAVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receiveAndRun(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
+            node.receiveAndRun(
+                    TWO,
+                    append(1, 2, 1, 0, List.of(configEntry(3, 1, membershipOf(3).withoutMember(THREE)))));
             node.advanceWithoutTicks(100);
             node.tickFor(300);
             node.sentMessages.clear();
@@ -798,7 +806,8 @@ class MembershipTest {
         void candidateRequestsVotesOnlyFromVoters() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             node.receiveAndRun(
-                    TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
+                    TWO,
+                    append(1, 2, 1, 3, List.of(configEntry(3, 1, membershipOf(3).withLearner(FOURTH_MEMBER)))));
             node.sentMessages.clear();
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -833,7 +842,7 @@ class MembershipTest {
     }
 
     private static List<RaftMember> fourVoters() {
-        List<RaftMember> members = new ArrayList<>(group(3).voters());
+        List<RaftMember> members = new ArrayList<>(membershipOf(3).voters());
         members.add(FOURTH_MEMBER);
         return members;
     }
@@ -969,7 +978,7 @@ class MembershipTest {
         }
 
         @Test
-        void transferWithoutTargetChoosesTheBestVoter() {
+        void transferWithoutTargetChoosesTheMostUpToDateVoter() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
@@ -996,7 +1005,7 @@ class MembershipTest {
     class Backfilling {
 
         private static VoteRequest preVoteOf(RaftCoreFixture backfilling) {
-            backfilling.core.setLogRange(2, 1);
+            backfilling.core.setAvailableAndNeededLogStart(2, 1);
             backfilling.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             return backfilling.lastSentTo(THREE, VoteRequest.class);
         }
@@ -1005,7 +1014,7 @@ class MembershipTest {
         void voterWithTheFullLogCampaignsInsteadOfABackfillingVoter() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
-            three.core.setLogRange(1, 1);
+            three.core.setAvailableAndNeededLogStart(1, 1);
             VoteRequest request = preVoteOf(node);
 
             three.receiveAndRun(ONE, request);
@@ -1019,9 +1028,9 @@ class MembershipTest {
         void backfillingOrLaggingVoterGrantsItsVote() {
             VoteRequest request = preVoteOf(RaftCoreFixture.of(ONE, 3, 1, 0, 1, 1));
             RaftCoreFixture shorter = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
-            shorter.core.setLogRange(1, 1);
+            shorter.core.setAvailableAndNeededLogStart(1, 1);
             RaftCoreFixture backfilling = RaftCoreFixture.of(THREE, 3, 1, 0, 1, 1);
-            backfilling.core.setLogRange(2, 1);
+            backfilling.core.setAvailableAndNeededLogStart(2, 1);
 
             for (RaftCoreFixture voter : List.of(shorter, backfilling)) {
                 voter.receiveAndRun(ONE, request);
@@ -1032,7 +1041,7 @@ class MembershipTest {
 
         /** R10: the complete one may not reach a majority. */
         @Test
-        void backfillingVoterEventuallyStopsDeferringToOthers() {
+        void backfillingVoterEventuallyCampaignsLikeAVoterWithTheFullLog() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             preVoteOf(node);
 
@@ -1044,7 +1053,7 @@ class MembershipTest {
         @Test
         void backfillingLeaderTransfersLeadershipToAVoterWithTheFullLog() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.setLogRange(2, 1);
+            node.core.setAvailableAndNeededLogStart(2, 1);
 
             tickWithResponses(node, 1_500, 1);
 
@@ -1094,7 +1103,7 @@ class MembershipTest {
         /** One election timeout more, and not a veto: then it campaigns. */
         @Test
         void lowerPriorityReplicaWaitsAnExtraElectionTimeout() {
-            RaftCoreFixture node = follower(group(3).withPriority(THREE, 101));
+            RaftCoreFixture node = follower(membershipOf(3).withPriority(THREE, 101));
             node.receive(TWO, new Heartbeat(1, 3, 0, 0));
             node.takeEffects();
             node.sentMessages.clear();
@@ -1108,7 +1117,7 @@ class MembershipTest {
         /** The priority of the silent leader delays no other replica. */
         @Test
         void priorityOfAnUnresponsiveLeaderIsIgnored() {
-            RaftCoreFixture node = follower(group(3).withPriority(TWO, 101));
+            RaftCoreFixture node = follower(membershipOf(3).withPriority(TWO, 101));
             node.receive(TWO, new Heartbeat(1, 3, 0, 0));
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 600);
@@ -1117,8 +1126,8 @@ class MembershipTest {
         /** The forget-leader fast path goes by priority, then by id. */
         @Test
         void highestPrioritySurvivorCampaignsFirst() {
-            RaftCoreFixture behind = follower(group(3).withPriority(THREE, 101));
-            RaftCoreFixture ahead = follower(group(3).withPriority(ONE, 101));
+            RaftCoreFixture behind = follower(membershipOf(3).withPriority(THREE, 101));
+            RaftCoreFixture ahead = follower(membershipOf(3).withPriority(ONE, 101));
 
             behind.core.onPeerProcessDied(TWO, behind.now());
             ahead.core.onPeerProcessDied(TWO, ahead.now());

@@ -44,7 +44,7 @@ final class RaftCoreFixture {
     final List<ReadReady> readsReady = new ArrayList<>();
     final List<Long> failedReads = new ArrayList<>();
     final List<LogRead> logReads = new ArrayList<>();
-    final List<RoleChangeReason> reasons = new ArrayList<>();
+    final List<RoleChangeReason> roleChangeReasons = new ArrayList<>();
     long applyIndex;
     private long nowNanos = 1_000 * MILLI;
 
@@ -66,7 +66,7 @@ final class RaftCoreFixture {
                 64L << 20);
     }
 
-    static Membership group(int voters) {
+    static Membership membershipOf(int voters) {
         List<RaftMember> members = new ArrayList<>();
         for (int i = 1; i <= voters; i++) {
             members.add(new RaftMember(new ReplicaId(i), new UUID(7, i)));
@@ -85,7 +85,7 @@ final class RaftCoreFixture {
         }
         return new RestoredRaftState(
                 new HardState(term, Optional.empty()),
-                List.of(new IndexedMembership(1, group(voters))),
+                List.of(new IndexedMembership(1, membershipOf(voters))),
                 1,
                 entryTerms.length,
                 terms,
@@ -195,7 +195,7 @@ final class RaftCoreFixture {
         RaftOutput effects = core.takeEffects();
         effects.persist().ifPresent(pendingWrites::add);
         sentMessages.addAll(effects.immediateMessages());
-        effects.roleChange().ifPresent(change -> reasons.addAll(change.reasons()));
+        effects.roleChange().ifPresent(change -> roleChangeReasons.addAll(change.reasons()));
         readsReady.addAll(effects.readsReady());
         failedReads.addAll(effects.failedReads());
         logReads.addAll(effects.logReads());

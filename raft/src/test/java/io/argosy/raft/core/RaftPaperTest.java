@@ -8,7 +8,7 @@ import static io.argosy.raft.core.RaftCoreFixture.append;
 import static io.argosy.raft.core.RaftCoreFixture.config;
 import static io.argosy.raft.core.RaftCoreFixture.entries;
 import static io.argosy.raft.core.RaftCoreFixture.entry;
-import static io.argosy.raft.core.RaftCoreFixture.group;
+import static io.argosy.raft.core.RaftCoreFixture.membershipOf;
 import static io.argosy.raft.core.RaftCoreFixture.preVote;
 import static io.argosy.raft.core.RaftCoreFixture.restoredState;
 import static io.argosy.raft.core.RaftCoreFixture.vote;
@@ -384,7 +384,7 @@ class RaftPaperTest {
         }
 
         @Test
-        void secondSurvivorCampaignsLaterThanTheFirst() {
+        void followersStaggerTheirCampaignsWhenTheLeaderDies() {
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
             three.core.onPeerProcessDied(TWO, three.now());
@@ -426,7 +426,7 @@ class RaftPaperTest {
         }
 
         @Test
-        void voterWithALiveLeaderDoesNotSupportACandidateThatLostTheLeader() {
+        void voterWithALiveLeaderRejectsAPreVoteClaimingTheLeaderIsDead() {
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
             three.tickFor(100);
@@ -881,7 +881,7 @@ class RaftPaperTest {
 
         /** Found by simulation: messages were lost without a broken stream, and the log was trimmed meanwhile. */
         @Test
-        void followerWithAFullWindowIsOfferedASnapshotOnceTheLogIsTrimmedBeyondIt() {
+        void followerNeedingTrimmedEntriesIsOfferedASnapshotDespiteAFullInFlightWindow() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             for (int i = 0; i < 4; i++) {
                 node.propose(3 << 20);
@@ -921,7 +921,7 @@ class RaftPaperTest {
 
         /** Found by simulation: the peer's answer was lost, the log was trimmed, and the leader never asked again. */
         @Test
-        void pausedFollowerWithMoreEntriesThanReportedIsProbedAgain() {
+        void leaderProbesAgainAFollowerThatOnlySeemsToNeedTrimmedEntries() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
@@ -1096,7 +1096,7 @@ class RaftPaperTest {
         /** R39: the same within one term, where the term of the request says nothing. */
         @Test
         @Tag("R20")
-        void earlierWriteInTheSameTermDoesNotMarkOverwritingEntriesDurable() {
+        void fsyncOfOverwrittenEntriesDoesNotMakeReplacementsDurableWithinOneTerm() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0);
             node.receive(TWO, append(2, 1, 0, 0, entries(2, 1, 1)));
             node.takeEffects(); // carries term 2 and entries of term 1
@@ -1272,7 +1272,7 @@ class RaftPaperTest {
         }
 
         @Test
-        void leaderResignsIfOnlyItsDiskStaysSlow() {
+        void leaderResignsIfItsDiskStaysSlowWhileFollowerDisksAreFast() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.onDiskLatency(0, node.now());
 
@@ -1392,7 +1392,7 @@ class RaftPaperTest {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), UNINITIALIZED);
             node.core.onPeerStreamOpened(TWO, 12);
 
-            node.core.onJoined(group(3), node.now());
+            node.core.onJoinedGroup(membershipOf(3), node.now());
             node.elect(THREE);
 
             AppendRequest first = node.lastSentTo(TWO, AppendRequest.class);
@@ -1405,8 +1405,8 @@ class RaftPaperTest {
         void stateMachineAheadOfTheLogIsRejected() {
             RestoredRaftState member = restoredState(3, 4, 0, 4);
 
-            assertThatThrownBy(
-                            () -> RaftCoreFixture.withMemberships(ONE, member, 3, new IndexedMembership(1, group(3))))
+            assertThatThrownBy(() ->
+                            RaftCoreFixture.withMemberships(ONE, member, 3, new IndexedMembership(1, membershipOf(3))))
                     .isInstanceOf(InvariantViolation.class)
                     .hasMessageContaining("applied 3 but the log ends at 2");
         }

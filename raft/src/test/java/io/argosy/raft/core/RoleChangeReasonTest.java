@@ -21,7 +21,7 @@ class RoleChangeReasonTest {
     @EnumSource
     void eachCauseIsReportedOnce(RoleChangeReason reason) {
         RaftCoreFixture node = reason.isStepDown() ? RaftCoreFixture.establishedLeader() : follower();
-        node.reasons.clear();
+        node.roleChangeReasons.clear();
 
         switch (reason) {
             case SHUTDOWN -> node.core.resign();
@@ -48,7 +48,7 @@ class RoleChangeReasonTest {
         }
         node.runUntilIdle();
 
-        assertThat(node.reasons).containsExactly(reason);
+        assertThat(node.roleChangeReasons).containsExactly(reason);
     }
 
     @Test
@@ -58,7 +58,7 @@ class RoleChangeReasonTest {
         node.tickFor(5_000);
         node.becomeFollower(5);
 
-        assertThat(node.reasons).containsExactly(RoleChangeReason.ELECTION_TIMEOUT);
+        assertThat(node.roleChangeReasons).containsExactly(RoleChangeReason.ELECTION_TIMEOUT);
     }
 
     private static RaftCoreFixture follower() {

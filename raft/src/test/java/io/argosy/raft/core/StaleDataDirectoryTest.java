@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class StaleDataDirectoryTest {
 
     /** Entries 1 and 2 are in the copy. Replica 2 leads term 3 and has heard of entry 5 from this one. */
-    private static RaftCoreFixture replicaAwareOfLoss() {
+    private static RaftCoreFixture replicaThatDetectedLostEntries() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
         node.receiveAndRun(TWO, new AppendRequest(3, 5, 3, 5, 77, List.of(), true));
         return node;
@@ -75,7 +75,7 @@ class StaleDataDirectoryTest {
 
     @Test
     void candidateThatLacksAcknowledgedEntriesGetsNoVote() {
-        RaftCoreFixture node = replicaAwareOfLoss();
+        RaftCoreFixture node = replicaThatDetectedLostEntries();
         node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
         assertThat(rejectionOf(node, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
@@ -83,8 +83,8 @@ class StaleDataDirectoryTest {
     }
 
     @Test
-    void lostVoteIsAssumedToBeForTheCurrentLeader() {
-        RaftCoreFixture node = replicaAwareOfLoss();
+    void replicaWithStaleDataAssumesItAlreadyVotedInTheCurrentTerm() {
+        RaftCoreFixture node = replicaThatDetectedLostEntries();
         node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
         assertThat(rejectionOf(node, 3, 9, 3)).isEqualTo(VoteRejection.ALREADY_VOTED);
@@ -104,8 +104,8 @@ class StaleDataDirectoryTest {
     }
 
     @Test
-    void replicaRecoversOnceItHasTheEntriesAgain() {
-        RaftCoreFixture node = replicaAwareOfLoss();
+    void replicaCampaignsNormallyOnceLostEntriesAreReplicatedAgain() {
+        RaftCoreFixture node = replicaThatDetectedLostEntries();
 
         node.receiveAndRun(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
         node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);

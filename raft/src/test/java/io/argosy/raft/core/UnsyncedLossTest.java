@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** A replica of an asynchronous group whose machine restarted: its log may have been longer (D3). */
 class UnsyncedLossTest {
 
-    private static final LogEnd UNKNOWN =
+    private static final LogEnd UNKNOWN_LOG_END =
             new HardState(3, Optional.empty()).withUnknownLogEnd().highestLogEnd();
 
     /** Entries 1 to 3 are left, the last of term 3; term 3 is also the last that it heard of. */
@@ -29,7 +29,7 @@ class UnsyncedLossTest {
         return new RaftCoreFixture(
                 RaftCoreFixture.config(ONE),
                 new RestoredRaftState(
-                        new HardState(3, Optional.of(TWO), UNKNOWN),
+                        new HardState(3, Optional.of(TWO), UNKNOWN_LOG_END),
                         whole.memberships(),
                         1,
                         3,
@@ -49,7 +49,7 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void replicaDoesNotVoteForAPossiblyShorterLog() {
+    void replicaThatLostUnsyncedEntriesRejectsCandidatesThatMayLackThem() {
         RaftCoreFixture node = replica();
 
         assertThat(rejectionOf(node, 4, 1_000_000, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
@@ -81,7 +81,7 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void sameLeaderResendsAllAcknowledgedEntries() {
+    void replicaVotesNormallyOnceTheSameLeaderConfirmsNoAckedEntryIsMissing() {
         RaftCoreFixture node = replica();
 
         // The stream begins at what the leader knows to be here, and it is.
@@ -93,7 +93,7 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void sameLeaderMustResendAllCommittedEntries() {
+    void replicaVotesNormallyOnlyAfterTheSameLeaderResendsAllCommittedEntries() {
         RaftCoreFixture node = replica();
 
         assertThat(responseTo(node, append(3, 5, 3, 5, List.of())).rejected()).isTrue();
@@ -121,12 +121,12 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void unknownLogEndIsPersistedUntilItIsResolved() {
+    void unknownLogEndFlagStaysInTheHardStateAcrossATermChange() {
         RaftCoreFixture node = replica();
 
         node.receive(TWO, append(4, 3, 3, 0, List.of()));
         PersistRequest persist = node.takeEffects().persist().orElseThrow();
 
-        assertThat(persist.hardState()).contains(new HardState(4, Optional.empty(), UNKNOWN));
+        assertThat(persist.hardState()).contains(new HardState(4, Optional.empty(), UNKNOWN_LOG_END));
     }
 }

@@ -116,7 +116,7 @@ public final class MutantRun {
             killed += verdict.killedBy().isEmpty() ? 0 : 1;
             survived += survives ? 1 : 0;
             open += verdict.killedBy().isEmpty() && !survives ? 1 : 0;
-            print(mutant, verdict, survives);
+            printVerdict(mutant, verdict, survives);
         }
         System.out.printf(Locale.ROOT, "killed %d of %d, %d not finished%n", killed, killed + survived + open, open);
         if (survived > 0) {
@@ -126,7 +126,7 @@ public final class MutantRun {
     }
 
     private Verdict verdictOf(Mutant mutant) throws Exception {
-        Verdict verdict = options.resume ? verdicts.of(mutant) : Verdict.NONE;
+        Verdict verdict = options.resume ? verdicts.verdictOf(mutant) : Verdict.NONE;
         if (verdict.killedBy().isEmpty() && !options.printSavedVerdictsOnly) {
             verdict = tryToKill(mutant, verdict);
             verdicts.save(mutant, verdict);
@@ -134,7 +134,7 @@ public final class MutantRun {
         return verdict;
     }
 
-    private static void print(Mutant mutant, Verdict verdict, boolean survives) {
+    private static void printVerdict(Mutant mutant, Verdict verdict, boolean survives) {
         String killedBy;
         if (verdict.killedBy().isPresent()) {
             killedBy = verdict.killedBy().get();
@@ -185,7 +185,7 @@ public final class MutantRun {
         }
         FutureTask<String> attempt = new FutureTask<>(() -> (String)
                 killing.getMethod("byScript", String.class, String.class).invoke(null, inClass, method));
-        String said = await(attempt, HANG_TIMEOUT_SECONDS + TimeUnit.NANOSECONDS.toSeconds(10 * soundNanos));
+        String said = runWithTimeout(attempt, HANG_TIMEOUT_SECONDS + TimeUnit.NANOSECONDS.toSeconds(10 * soundNanos));
         return said.isEmpty()
                 ? new Verdict(Optional.empty(), 0, options.cpuSecondsPerMutant)
                 : killedVerdict("`" + method + "`", 0, 0);
@@ -216,7 +216,7 @@ public final class MutantRun {
                 () -> (String) killing.getMethod("bySeeds", long.class, long.class, long.class, long.class)
                         .invoke(null, first, seeds, cpuNanosMax, seeds == 1 ? Long.MAX_VALUE : endNanos));
         // A machine that does other work as well gives it less than a core.
-        return await(attempt, 4 * options.cpuSecondsPerMutant + 60).split("\\|", 3);
+        return runWithTimeout(attempt, 4 * options.cpuSecondsPerMutant + 60).split("\\|", 3);
     }
 
     private static boolean passesWithoutMutant(long seed) {
@@ -242,7 +242,7 @@ public final class MutantRun {
         return first.matches("[DER][0-9]+") ? first : text.substring(0, Math.min(60, text.length()));
     }
 
-    private static String await(FutureTask<String> attempt, long seconds) throws Exception {
+    private static String runWithTimeout(FutureTask<String> attempt, long seconds) throws Exception {
         Thread runner = new Thread(attempt, "mutant");
         runner.setDaemon(true);
         runner.start();
@@ -282,7 +282,7 @@ public final class MutantRun {
             return mutant + "\t" + Integer.toHexString(text.hashCode()) + "\t";
         }
 
-        synchronized Verdict of(Mutant mutant) {
+        synchronized Verdict verdictOf(Mutant mutant) {
             for (String line : lines) {
                 if (line.startsWith(key(mutant))) {
                     String[] fields = line.substring(key(mutant).length()).split("\t", -1);

@@ -85,7 +85,7 @@ class CallerRunsWorkerTest {
     }
 
     @Test
-    void callerRunsTheStepWhileTheWorkerThreadSleeps() {
+    void workRunsOnTheCallerThreadWhileTheWorkerThreadIsParked() {
         runner.setWorker(worker);
         parkWorkerThread();
 
@@ -108,7 +108,7 @@ class CallerRunsWorkerTest {
     }
 
     @Test
-    void unfinishedStepIsFollowedByAnother() {
+    void workerThatRequestsAnotherStepIsRescheduledImmediately() {
         runner.setWorker(worker);
         worker.requestsAnotherStep = true;
 

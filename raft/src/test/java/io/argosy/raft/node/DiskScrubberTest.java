@@ -34,16 +34,16 @@ class DiskScrubberTest {
     private static final String SEALED_SEGMENT = "00000000000000000001.log";
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     /** Two copies of a segment's header, then the records. */
-    private static final int HEADERS_BYTES = 8192;
+    private static final int BOTH_HEADER_COPIES_BYTES = 8192;
 
     private final Random random = new Random(3);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final TreeMap<String, String> stateFiles = new TreeMap<>();
-    private DiskReplicaStore store = open();
+    private DiskReplicaStore store = openStore();
     private long nowNanos = 77;
     private int corruptionReports;
 
-    private DiskReplicaStore open() {
+    private DiskReplicaStore openStore() {
         try {
             return TestStores.open(disk, DIRECTORY, TestStores.fsyncConfig(256 << 10), random);
         } catch (IOException e) {
@@ -172,7 +172,7 @@ class DiskScrubberTest {
 
     @Test
     void corruptEntryIsReportedOnceAndCountedWhenRepaired() throws IOException {
-        disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 50_000, 1);
+        disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), BOTH_HEADER_COPIES_BYTES + 50_000, 1);
         DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
         runScrubs(scrub, 1);
@@ -194,7 +194,7 @@ class DiskScrubberTest {
     void corruptionFoundOutsideTheScrubIsAlsoReported() throws IOException {
         DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
         runScrubs(scrub, 1);
-        disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 50_000, 1);
+        disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), BOTH_HEADER_COPIES_BYTES + 50_000, 1);
 
         store.log().verify();
         scrub.step(nowNanos);
@@ -213,7 +213,7 @@ class DiskScrubberTest {
             runScrubs(scrub, 1);
 
             assertThat(store.log().corruptRanges()).isEmpty();
-            assertThat(store.log().degradedFiles()).containsExactly(SEALED_SEGMENT);
+            assertThat(store.log().filesWithCorruptMetadata()).containsExactly(SEALED_SEGMENT);
             assertThat(corruptionReports).isEqualTo(1);
             assertThat(store.log().rangesToRepair().get(0).from()).isEqualTo(1);
             rewriteFirstFile();
@@ -223,7 +223,7 @@ class DiskScrubberTest {
             corruptionReports = 0;
         }
         store.close();
-        store = open();
+        store = openStore();
         assertThat(store.log().corruptRanges()).isEmpty();
         assertThat(store.log().lastIndex()).isEqualTo(201);
     }
@@ -266,7 +266,7 @@ class DiskScrubberTest {
         }
         HardState vote = store.hardState();
         store.close();
-        store = open();
+        store = openStore();
         assertThat(store.hardState()).isEqualTo(vote);
         assertThat(store.log().corruptRanges()).isEmpty();
     }
@@ -284,7 +284,7 @@ class DiskScrubberTest {
 
         runScrubs(newScrubber(RaftConfig.ScrubConfig.DEFAULT), 1);
         store.close();
-        store = open();
+        store = openStore();
 
         assertThat(store.hardState()).isEqualTo(new HardState(9, Optional.of(new ReplicaId(1))));
     }
@@ -299,7 +299,7 @@ class DiskScrubberTest {
 
         assertThat(scrub.status().corruptCount()).isEqualTo(1);
         assertThat(scrub.status().openIssues()).containsExactly("000034.sst: block checksum mismatch");
-        scrub.restart(nowNanos);
+        scrub.abortPassAfterSnapshotInstall(nowNanos);
         scrub.startPass(0, nowNanos);
         assertThat(scrub.status().openIssues()).isEmpty();
         assertThat(scrub.status().repairedCount()).isEqualTo(1);
@@ -333,7 +333,7 @@ class DiskScrubberTest {
     /** A sector that cannot be read any more is damage, not the end of the replica. */
     @Test
     void unreadableSectorIsCorruption() throws IOException {
-        disk.makeUnreadable(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 70_000, 512);
+        disk.makeUnreadable(DIRECTORY.resolve(SEALED_SEGMENT), BOTH_HEADER_COPIES_BYTES + 70_000, 512);
         DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
         runScrubs(scrub, 1);

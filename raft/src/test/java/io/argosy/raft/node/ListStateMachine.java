@@ -33,7 +33,7 @@ final class ListStateMachine implements StateMachine {
     }
 
     /** The machine as it is found after its process ended. */
-    synchronized ListStateMachine reopened() {
+    synchronized ListStateMachine copyAfterRestart() {
         ListStateMachine found = new ListStateMachine();
         found.commands.addAll(durableCommands);
         found.durableCommands = durableCommands;
@@ -55,12 +55,12 @@ final class ListStateMachine implements StateMachine {
 
     /** Returns whether the first byte is 1. */
     @Override
-    public boolean freesSpace(ByteBuffer payload) {
+    public boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
         return payload.hasRemaining() && payload.get(payload.position()) == 1;
     }
 
     @Override
-    public boolean hasSpace() {
+    public boolean hasFreeDiskSpace() {
         return !diskFull;
     }
 

@@ -45,7 +45,7 @@ class MissingLogFetcherTest {
     private final Random random = new Random(5);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final FaultyDisk peerDisk = new FaultyDisk(random);
-    private final Queue<IoAction> responses = new ArrayDeque<>();
+    private final Queue<IoAction> pendingResponses = new ArrayDeque<>();
     private final List<Long> unrepairableIndexes = new ArrayList<>();
     private long nowNanos = 1;
     private long firstNeededIndex = 1;
@@ -59,7 +59,7 @@ class MissingLogFetcherTest {
         void run() throws IOException;
     }
 
-    private DiskReplicaStore open(FaultyDisk where) throws IOException {
+    private DiskReplicaStore openStore(FaultyDisk where) throws IOException {
         return TestStores.open(where, DIRECTORY, TestStores.fsyncConfig(12 << 10), random);
     }
 
@@ -70,7 +70,7 @@ class MissingLogFetcherTest {
 
     /** As {@link #populatedStore(FaultyDisk)}, but from the index on the entries are of another leader. */
     private DiskReplicaStore populatedStore(FaultyDisk where, long otherFrom) throws IOException {
-        DiskReplicaStore store = open(where);
+        DiskReplicaStore store = openStore(where);
         joinSingleMemberGroup(store, new UUID(7, 7));
         for (long index = store.log().lastIndex() + 1; index <= LAST_INDEX; index++) {
             appendAndSync(store, List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
@@ -91,7 +91,7 @@ class MissingLogFetcherTest {
     /** Returns the first index of each segment, in order. */
     private static List<Long> segmentStartIndexes(DiskReplicaStore store) {
         return LongStream.rangeClosed(store.log().firstIndex(), LAST_INDEX)
-                .mapToObj(store.log()::segmentStart)
+                .mapToObj(store.log()::firstIndexOfSegmentContaining)
                 .distinct()
                 .toList();
     }
@@ -104,11 +104,11 @@ class MissingLogFetcherTest {
     }
 
     /** Corrupts the payload of the segment's first entry. */
-    private void corrupt(long firstIndexOfFile) {
-        corrupt(disk, firstIndexOfFile);
+    private void corruptFirstEntryOfSegment(long firstIndexOfFile) {
+        corruptFirstEntryOfSegment(disk, firstIndexOfFile);
     }
 
-    private static void corrupt(FaultyDisk where, long firstIndexOfFile) {
+    private static void corruptFirstEntryOfSegment(FaultyDisk where, long firstIndexOfFile) {
         where.flipBits(DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile)), 8_192 + 300, 4);
     }
 
@@ -129,7 +129,7 @@ class MissingLogFetcherTest {
                                 ? Optional.empty()
                                 : Optional.of(Objects.requireNonNull(sources.get(from))
                                         .read((BulkTransferMessages.ReadLog) request));
-                        responses.add(() -> receiver.receive(response));
+                        pendingResponses.add(() -> receiver.receive(response));
                     }
 
                     @Override
@@ -164,7 +164,7 @@ class MissingLogFetcherTest {
 
         @Override
         public void runOnWriter(RaftLogWriter.DiskAction action, Runnable done) {
-            responses.add(() -> {
+            pendingResponses.add(() -> {
                 action.run();
                 done.run();
             });
@@ -193,16 +193,16 @@ class MissingLogFetcherTest {
     /** Runs the fetcher for longer than any possible repair takes. */
     private void repair(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) throws IOException {
         MissingLogFetcher fetch = newFetcher(store, first, second);
-        fetch.scheduleCheck(nowNanos);
-        run(fetch, 10);
+        fetch.scheduleMissingEntryCheck(nowNanos);
+        runFetcherFor(fetch, 10);
     }
 
     /** Steps the fetcher for the given time, and answers its requests between two steps. */
-    private void run(MissingLogFetcher fetch, int seconds) throws IOException {
+    private void runFetcherFor(MissingLogFetcher fetch, int seconds) throws IOException {
         long untilNanos = nowNanos + TimeUnit.SECONDS.toNanos(seconds);
         while (nowNanos < untilNanos) {
             long waitNanos = fetch.step(nowNanos);
-            IoAction response = responses.poll();
+            IoAction response = pendingResponses.poll();
             if (response != null) {
                 response.run();
             } else {
@@ -215,16 +215,16 @@ class MissingLogFetcherTest {
     void repairBlockedByAFullDiskStartsOnceThereIsSpace() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
-            corrupt(segmentStartIndexes(store).get(2));
+            corruptFirstEntryOfSegment(segmentStartIndexes(store).get(2));
             store.log().verify();
             MissingLogFetcher fetch = newFetcher(store, peer);
-            fetch.scheduleCheck(nowNanos);
+            fetch.scheduleMissingEntryCheck(nowNanos);
             disk.limitFreeSpace(0);
-            assertThatThrownBy(() -> run(fetch, 1)).isInstanceOf(DiskFullException.class);
+            assertThatThrownBy(() -> runFetcherFor(fetch, 1)).isInstanceOf(DiskFullException.class);
             fetch.abort();
             disk.setQuota(Long.MAX_VALUE);
 
-            run(fetch, 10);
+            runFetcherFor(fetch, 10);
 
             assertThat(store.log().corruptRanges()).isEmpty();
         }
@@ -242,7 +242,7 @@ class MissingLogFetcherTest {
                     DiskReplicaStore same = populatedStore(peerDisk)) {
                 commitIndex = Math.max(committedHere, lost - 1);
                 peerCommitIndex = Math.max(committedThere, lost - 1);
-                corrupt(lost);
+                corruptFirstEntryOfSegment(lost);
                 store.log().verify();
                 assertThat(store.log().corruptRanges()).isNotEmpty();
 
@@ -259,7 +259,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void uncommittedEntryIsAcceptedOnlyIfItHasTheLocalEntrysTerm() throws IOException {
+    void fetchedUncommittedEntryMustMatchTheTermOfTheLocalEntry() throws IOException {
         assertRepairRequiresMatchingTerm(0, 0);
     }
 
@@ -282,14 +282,14 @@ class MissingLogFetcherTest {
                 DiskReplicaStore store = populatedStore(disk)) {
             long lost = segmentStartIndexes(store).get(1);
             peer.log().trim(segmentStartIndexes(store).get(3) - 1);
-            corrupt(lost);
+            corruptFirstEntryOfSegment(lost);
             store.log().verify();
             firstNeededIndex = LAST_INDEX;
             downPeers.addAll(List.of(silent));
             MissingLogFetcher fetch = newFetcher(store, peer);
-            fetch.scheduleCheck(nowNanos);
+            fetch.scheduleMissingEntryCheck(nowNanos);
 
-            run(fetch, 10);
+            runFetcherFor(fetch, 10);
 
             assertThat(store.log().firstIndex()).isEqualTo(1);
             assertThat(store.log().corruptRanges()).isNotEmpty();
@@ -297,7 +297,7 @@ class MissingLogFetcherTest {
 
             downPeers.clear();
             trimmableIndex = LAST_INDEX;
-            run(fetch, 10);
+            runFetcherFor(fetch, 10);
 
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isGreaterThan(lost);
@@ -305,13 +305,13 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void entriesThatAPeerMayStillHaveAreNotSkipped() throws IOException {
+    void corruptEntriesAreNotSkippedWhileAPeerMayHaveACopy() throws IOException {
         trimmableIndex = LAST_INDEX;
         assertCorruptSegmentNotSkippedEarly(SECOND_PEER);
     }
 
     @Test
-    void entriesNotDurablyAppliedAreNotSkipped() throws IOException {
+    void corruptEntriesAreNotSkippedUntilDurablyApplied() throws IOException {
         assertCorruptSegmentNotSkippedEarly();
     }
 
@@ -320,8 +320,8 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = segmentStartIndexes(store);
-            corrupt(files.get(1));
-            corrupt(files.get(3));
+            corruptFirstEntryOfSegment(files.get(1));
+            corruptFirstEntryOfSegment(files.get(3));
             store.log().verify();
             peer.log().trim(files.get(2) - 1);
 
@@ -336,9 +336,9 @@ class MissingLogFetcherTest {
     /** Corrupts the segment's first entry in both stores. */
     private void loseSegmentOnBothReplicas(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
             throws IOException {
-        corrupt(disk, firstIndexOfFile);
+        corruptFirstEntryOfSegment(disk, firstIndexOfFile);
         store.log().verify();
-        corrupt(peerDisk, firstIndexOfFile);
+        corruptFirstEntryOfSegment(peerDisk, firstIndexOfFile);
         peer.log().verify();
     }
 
@@ -384,7 +384,7 @@ class MissingLogFetcherTest {
         trimmableIndex = LAST_INDEX;
         firstNeededIndex = files.get(1);
         try (DiskReplicaStore peer = populatedStore(peerDisk);
-                DiskReplicaStore store = open(disk)) {
+                DiskReplicaStore store = openStore(disk)) {
             peer.log().trim(files.get(3) - 1);
 
             repair(store, peer);
@@ -392,14 +392,14 @@ class MissingLogFetcherTest {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(1));
         }
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(1));
         }
     }
 
     @Test
-    void neededPartOfALostFirstFileIsRewrittenWhileTheRestIsSkipped() throws IOException {
+    void lostFirstSegmentIsRepairedOnlyFromTheFirstNeededIndex() throws IOException {
         List<Long> files = populateSegments(disk);
         corruptHeaders(files.get(0));
         trimmableIndex = LAST_INDEX;
@@ -407,7 +407,7 @@ class MissingLogFetcherTest {
         assertThat(files.get(1)).isEqualTo(5);
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore second = populatedStore(new FaultyDisk(random));
-                DiskReplicaStore store = open(disk)) {
+                DiskReplicaStore store = openStore(disk)) {
             // Entry 2, which follows the membership.
             peerDisk.flipBits(DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", 1)), 8_192 + 512 + 300, 4);
             peer.log().verify();
@@ -426,25 +426,25 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = segmentStartIndexes(store);
-            corrupt(files.get(2));
+            corruptFirstEntryOfSegment(files.get(2));
             store.log().verify();
             MissingLogFetcher fetch = newFetcher(store, peer);
-            fetch.scheduleCheck(nowNanos);
+            fetch.scheduleMissingEntryCheck(nowNanos);
             fetch.step(nowNanos);
-            assertThat(responses).hasSize(1);
+            assertThat(pendingResponses).hasSize(1);
             store.log().trim(files.get(4) - 1);
             fetch.restart();
             fetch.step(nowNanos);
-            assertThat(responses).hasSize(2);
+            assertThat(pendingResponses).hasSize(2);
 
-            run(fetch, 10);
+            runFetcherFor(fetch, 10);
 
             assertThat(store.log().firstIndex()).isEqualTo(1);
         }
     }
 
     @Test
-    void peerThatLostThePrecedingTermDoesNotSupplyItForACorruptFile() throws IOException {
+    void segmentRepairWaitsForAPeerThatKnowsThePrevLogTerm() throws IOException {
         List<Long> files;
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
@@ -454,9 +454,9 @@ class MissingLogFetcherTest {
         corruptHeaders(files.get(3));
         corruptHeaders(peerDisk, files.get(2));
         firstNeededIndex = files.get(3);
-        try (DiskReplicaStore corrupted = open(peerDisk);
+        try (DiskReplicaStore corrupted = openStore(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
-                DiskReplicaStore store = open(disk)) {
+                DiskReplicaStore store = openStore(disk)) {
             repair(store, corrupted);
             assertThat(store.log().corruptRanges()).hasSize(1);
 
@@ -468,10 +468,10 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void peerThatLostThePrecedingTermDoesNotSupplyItForABackfill() throws IOException {
+    void backfillWaitsForAPeerThatKnowsThePrevLogTerm() throws IOException {
         List<Long> files = populateSegments(peerDisk);
         corruptHeaders(peerDisk, files.get(2));
-        try (DiskReplicaStore corrupted = open(peerDisk);
+        try (DiskReplicaStore corrupted = openStore(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = populatedStore(disk)) {
             store.log().trim(files.get(4) - 1);
@@ -487,7 +487,7 @@ class MissingLogFetcherTest {
 
     /** The preceding term is lost with the header, and the tail mark holds only the last entry's term. */
     @Test
-    void singleSegmentLogIsRepairedWithItsPrecedingTerm() throws IOException {
+    void repairOfTheOnlySegmentRestoresThePrevLogTerm() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             long only;
             try (DiskReplicaStore store = populatedStore(disk)) {
@@ -500,12 +500,12 @@ class MissingLogFetcherTest {
             corruptHeaders(only);
             firstNeededIndex = only;
             commitIndex = peerCommitIndex = LAST_INDEX + 1;
-            try (DiskReplicaStore store = open(disk)) {
+            try (DiskReplicaStore store = openStore(disk)) {
                 repair(store, peer);
                 assertThat(store.log().corruptRanges()).isEmpty();
             }
 
-            try (DiskReplicaStore store = open(disk)) {
+            try (DiskReplicaStore store = openStore(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(only - 1, termOf(only - 1)));
                 firstNeededIndex = 1;
@@ -517,7 +517,7 @@ class MissingLogFetcherTest {
 
     /** The applied entries are in no file any more: their terms are unknown here, and no entry follows them. */
     @Test
-    void lostLogTailIsRepairedRegardlessOfItsTerms() throws IOException {
+    void lostLogTailWithUnknownTermsIsRepairedFromAPeer() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             for (long index = LAST_INDEX + 1; index <= LAST_INDEX + 3; index++) {
                 peer.log().append(List.of(entryWithTerm(index, 9)));
@@ -533,7 +533,7 @@ class MissingLogFetcherTest {
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
                 appendAndSync(store, List.of(entryWithTerm(LAST_INDEX + 4, 9)));
             }
-            try (DiskReplicaStore store = open(disk)) {
+            try (DiskReplicaStore store = openStore(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
                 // The header of the last file says what was guessed: it must not be the first one.
@@ -549,11 +549,11 @@ class MissingLogFetcherTest {
             List<Long> files = populateSegments(disk);
             corruptHeaders(files.get(2));
             corruptHeaders(files.get(3));
-            try (DiskReplicaStore store = open(disk)) {
+            try (DiskReplicaStore store = openStore(disk)) {
                 repair(store, peer);
                 assertThat(store.log().corruptRanges()).isEmpty();
             }
-            try (DiskReplicaStore store = open(disk)) {
+            try (DiskReplicaStore store = openStore(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
             }
@@ -561,17 +561,17 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void segmentWithALostHeaderIsDeletedByATruncationBeforeIt() throws IOException {
+    void truncationDeletesALaterSegmentWithCorruptHeaders() throws IOException {
         List<Long> files = populateSegments(disk);
         corruptHeaders(files.get(2));
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             store.log().truncateFrom(files.get(1) + 1);
             for (long index = files.get(1) + 1; index <= LAST_INDEX; index++) {
                 store.log().append(List.of(entryWithTerm(index, 9)));
             }
             store.log().sync();
         }
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(LAST_INDEX);
         }
@@ -583,14 +583,14 @@ class MissingLogFetcherTest {
         List<Long> files = populateSegments(disk);
         long index = files.get(1) - 3;
         corruptHeaders(files.get(0));
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             store.log().truncateFrom(index, termOf(index - 1));
             for (long next = index; next <= LAST_INDEX; next++) {
                 appendAndSync(store, List.of(entryOfAnotherLeader(next)));
             }
         }
         try (DiskReplicaStore peer = populatedStore(peerDisk, index);
-                DiskReplicaStore store = open(disk)) {
+                DiskReplicaStore store = openStore(disk)) {
             assertThat(store.log().corruptRanges()).hasSize(1);
 
             repair(store, peer);
@@ -598,7 +598,7 @@ class MissingLogFetcherTest {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().terms()).isEqualTo(peer.log().terms());
         }
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(LAST_INDEX);
         }
@@ -613,11 +613,11 @@ class MissingLogFetcherTest {
             store.log().trim(only - 1);
         }
         corruptHeaders(only);
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             store.log().truncateFrom(only, termOf(only - 1));
         }
 
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(only - 1);
             assertThat(store.log().terms()).containsExactly(new TermStart(only - 1, termOf(only - 1)));
@@ -628,7 +628,7 @@ class MissingLogFetcherTest {
     @Test
     void segmentDoesNotBecomeTheLogStartWhileItsPrevLogTermIsLost() throws IOException {
         try (DiskReplicaStore store = populatedStore(disk)) {
-            long lastFile = store.log().segmentStart(LAST_INDEX);
+            long lastFile = store.log().firstIndexOfSegmentContaining(LAST_INDEX);
             store.restoredState(LAST_INDEX + 3);
             appendAndSync(store, List.of(entryWithTerm(LAST_INDEX + 4, 9)));
 
@@ -642,7 +642,7 @@ class MissingLogFetcherTest {
     void segmentWithAKnownPrevLogTermCanBecomeTheLogStart() throws IOException {
         List<Long> files = populateSegments(disk);
         corruptHeaders(files.get(2));
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             store.log().trim(files.get(3) - 1);
 
             assertThat(store.log().firstIndex()).isEqualTo(files.get(3));

@@ -42,7 +42,7 @@ class OperationsTest {
         await().until(() -> callLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
     }
 
-    private static Reason rejection(
+    private static Reason rejectionReasonOf(
             Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
         RaftAdminResult result = callLeader(replicas, ask);
         assertThat(result).isInstanceOf(RaftAdminResult.Rejected.class);
@@ -90,14 +90,14 @@ class OperationsTest {
 
             assertThat(replicas.node(follower).operations().promote(id(4)).join())
                     .isInstanceOf(RaftAdminResult.NotLeader.class);
-            assertThat(rejection(replicas, o -> o.promote(id(4)))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            assertThat(rejection(replicas, o -> o.addLearner(id(5), replicas.addressOf(4), "")))
+            assertThat(rejectionReasonOf(replicas, o -> o.promote(id(4)))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            assertThat(rejectionReasonOf(replicas, o -> o.addLearner(id(5), replicas.addressOf(4), "")))
                     .isEqualTo(Reason.WRONG_STORE);
-            assertThat(rejection(replicas, o -> o.addLearner(id(6), "127.0.0.1:1", "")))
+            assertThat(rejectionReasonOf(replicas, o -> o.addLearner(id(6), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.UNREACHABLE);
-            assertThat(rejection(replicas, o -> o.addLearner(id(6), "nonsense", "")))
+            assertThat(rejectionReasonOf(replicas, o -> o.addLearner(id(6), "nonsense", "")))
                     .isEqualTo(Reason.WRONG_STORE);
-            assertThat(rejection(replicas, o -> o.addLearner(id(follower), replicas.addressOf(4), "")))
+            assertThat(rejectionReasonOf(replicas, o -> o.addLearner(id(follower), replicas.addressOf(4), "")))
                     .isEqualTo(Reason.ID_TAKEN);
             assertThat(replicas.node(4).status().groupUuid()).isEmpty();
         }
@@ -113,7 +113,7 @@ class OperationsTest {
             replicas.commit("two");
 
             assertThat(membership(replicas).retiredIds()).containsExactly(id(removed));
-            assertThat(rejection(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
+            assertThat(rejectionReasonOf(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.ID_RETIRED);
             await().until(() -> replicas.node(removed).status().nonMember());
         }
@@ -199,8 +199,8 @@ class OperationsTest {
             replicas.node(backfilling).trim(60);
             awaitBackfilling(replicas, leader, backfilling, true);
 
-            assertThat(rejection(replicas, o -> o.remove(id(other)))).isEqualTo(Reason.HOLLOW);
-            assertThat(rejection(replicas, o -> o.transferLeadership(Optional.of(id(backfilling)))))
+            assertThat(rejectionReasonOf(replicas, o -> o.remove(id(other)))).isEqualTo(Reason.HOLLOW);
+            assertThat(rejectionReasonOf(replicas, o -> o.transferLeadership(Optional.of(id(backfilling)))))
                     .isEqualTo(Reason.HOLLOW);
 
             replicas.stateMachine(backfilling).retainFrom(1);

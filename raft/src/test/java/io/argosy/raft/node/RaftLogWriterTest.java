@@ -93,7 +93,7 @@ class RaftLogWriterTest {
     }
 
     @Test
-    void writesAfterAsyncFlushingEndsSurviveAPowerLoss() throws IOException {
+    void writesSurviveAPowerLossOnceAsyncFlushIsDisabled() throws IOException {
         for (int seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);
@@ -125,7 +125,7 @@ class RaftLogWriterTest {
 
     /** A log at its limit is trimmed and extended constantly, so it needs spare segments most. */
     @Test
-    void logAtItsLimitKeepsSpareSegments() throws IOException {
+    void fullLogKeepsSpareSegmentFiles() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         RaftConfig.StorageConfig limited = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 20 << 10);
         DiskReplicaStore store = trimmedStore(disk, limited);
@@ -199,7 +199,7 @@ class RaftLogWriterTest {
     }
 
     @Test
-    void writesBeforeATrimSurviveAPowerLossAfterIt() throws IOException {
+    void logTrimMakesEarlierUnsyncedWritesDurable() throws IOException {
         for (int seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);

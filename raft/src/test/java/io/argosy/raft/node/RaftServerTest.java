@@ -107,7 +107,7 @@ class RaftServerTest {
     }
 
     @Test
-    void followersContinueWhenTheLeaderStopsAndItCatchesUpAfterARestart() throws IOException {
+    void stoppedLeaderIsReplacedAndCatchesUpAfterARestart() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("before");
             int first = replicas.leader();
@@ -261,7 +261,7 @@ class RaftServerTest {
     }
 
     @Test
-    void twoWipedReplicasNeitherOutvoteTheThirdNorBecomeAGroup() throws IOException {
+    void twoWipedReplicasOfThreeStayNonMembersAndElectNoLeader() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("kept");
         }
@@ -304,7 +304,7 @@ class RaftServerTest {
     }
 
     @Test
-    void replicaFinishesAnInterruptedBootstrapAloneAfterTheMembershipHasChanged() throws IOException {
+    void replicaThatMissedBootstrapJoinsAutomaticallyEvenAfterAMembershipChange() throws IOException {
         try (Replicas replicas = threeReplicas().startAll()) {
             network.allowJoins(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
@@ -351,7 +351,7 @@ class RaftServerTest {
             replicas.commit("good");
             disk.setOperationHook(operation -> {
                 if (operation == FaultyDisk.Operation.FORCE) {
-                    disk.failAt(1);
+                    disk.failNthOperation(1);
                 }
             });
 
@@ -408,7 +408,7 @@ class RaftServerTest {
     }
 
     @Test
-    void entriesThatFreeSpaceMayExceedTheLogLimitByABoundedAmount() throws IOException {
+    void spaceReclaimingCommandsMayExceedTheLogSizeLimitByABoundedAmount() throws IOException {
         try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
                 .bootstrapped()) {

@@ -15,9 +15,9 @@ class RecentMaximumTest {
         maximum.record(300 * MILLI, 4_999 * MILLI);
         maximum.record(20 * MILLI, 5_000 * MILLI);
         maximum.record(MILLI, 9_999 * MILLI);
-        assertThat(maximum.millis()).isEqualTo(300);
+        assertThat(maximum.maximumMillis()).isEqualTo(300);
 
         maximum.record(MILLI, 10_000 * MILLI);
-        assertThat(maximum.millis()).isEqualTo(20);
+        assertThat(maximum.maximumMillis()).isEqualTo(20);
     }
 }

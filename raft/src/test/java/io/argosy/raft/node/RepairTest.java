@@ -43,7 +43,7 @@ class RepairTest {
         replicas.close();
     }
 
-    private void write(int count) {
+    private void commitCommands(int count) {
         replicas.commit("first");
         replicas.commitPaddedCommands("", count);
     }
@@ -109,7 +109,7 @@ class RepairTest {
     @ParameterizedTest
     @ValueSource(longs = {100, 20_000, 8192 + 20, 60_000})
     void corruptSegmentIsRewrittenFromPeers(long position) throws Exception {
-        write(120);
+        commitCommands(120);
         int follower = replicas.follower();
         replicas.stop(follower);
         Path file = segments(follower).get(1);
@@ -133,7 +133,7 @@ class RepairTest {
     void corruptionAtRestInAnyFileIsFoundByAScrubAndRepaired() throws Exception {
         // A follower stores each batch in one segment, however large the batch is.
         for (int file = 0; file < 4; file++) {
-            write(40);
+            commitCommands(40);
         }
         int follower = replicas.follower();
         RaftServer node = replicas.node(follower);
@@ -168,7 +168,7 @@ class RepairTest {
 
     @Test
     void missingSegmentIsRestored() throws Exception {
-        write(120);
+        commitCommands(120);
         int follower = replicas.follower();
         replicas.stop(follower);
         Files.delete(segments(follower).get(1));
@@ -180,8 +180,8 @@ class RepairTest {
 
     /** The term of the entry before the log is lost with the header. */
     @Test
-    void firstSegmentIsRestoredWithoutAnyHeader() throws Exception {
-        write(120);
+    void firstSegmentIsRepairedEvenIfBothHeaderCopiesAreCorrupt() throws Exception {
+        commitCommands(120);
         int follower = replicas.follower();
         replicas.stop(follower);
         Path first = segments(follower).get(0);
@@ -197,13 +197,13 @@ class RepairTest {
 
     @Test
     void activeSegmentIsRepairedDuringAppends() throws Exception {
-        write(10);
+        commitCommands(10);
         int follower = replicas.follower();
         replicas.stop(follower);
         TestFiles.flipByte(segments(follower).get(0), 12_000);
 
         RaftServer node = replicas.start(follower);
-        write(10);
+        commitCommands(10);
 
         awaitRepaired(node, replicas.leaderNode());
         assertThat(replicas.exitCodes).isEmpty();
@@ -211,7 +211,7 @@ class RepairTest {
 
     /** Returns the index up to which all was committed, once the replica has applied it. */
     private long writeUntilApplied(int count, int by) {
-        write(count);
+        commitCommands(count);
         long all = replicas.leaderNode().status().commitIndex();
         await().until(() -> replicas.node(by).status().appliedIndex() >= all);
         return all;
@@ -297,7 +297,7 @@ class RepairTest {
     void replicaBackfillsEntriesBelowItsSnapshot() throws Exception {
         int behind = replicas.follower();
         replicas.stop(behind);
-        write(150);
+        commitCommands(150);
         trimTo(60);
         RaftServer leader = replicas.leaderNode();
         replicas.stateMachine(behind).retainFrom(leader.status().firstIndex());
@@ -314,10 +314,10 @@ class RepairTest {
 
     @Test
     void membershipWhoseEntryIsLostStaysInEffectWhileItIsRepaired() throws Exception {
-        write(10);
+        commitCommands(10);
         int follower = replicas.follower();
         enableAsyncFlush();
-        write(10);
+        commitCommands(10);
         long all = replicas.leaderNode().status().commitIndex();
         await().until(() -> replicas.node(follower).status().commitIndex() >= all);
         assertThat(isAsync(replicas.node(follower))).isTrue();
@@ -334,7 +334,7 @@ class RepairTest {
 
     /** Power was lost while the entry was written, and the disk has what followed it in the same write. */
     @Test
-    void membershipFromASnapshotAppliesOnceItsEntryIsSkipped() throws Exception {
+    void snapshotMembershipTakesEffectOnceTheCorruptMembershipEntryIsSkipped() throws Exception {
         int follower = replicas.follower();
         replicas.stop(follower);
         // One large file: so no later file's header names the membership of the entry.
@@ -362,7 +362,7 @@ class RepairTest {
         replicas.stateMachine(follower).retainFrom(61);
         replicas.stateMachine(follower).makeDurable();
         // The header of the next segment names the outdated membership, so that segment is rewritten too.
-        write(60);
+        commitCommands(60);
         await().until(() -> node.status().corruptRanges().isEmpty());
         assertThat(isAsync(node)).as("skipped").isTrue();
     }

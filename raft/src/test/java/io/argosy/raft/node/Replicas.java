@@ -154,7 +154,7 @@ final class Replicas implements AutoCloseable {
         Disk disk = disks.getOrDefault(replica, new FileSystemDisk());
         DiskReplicaStore store = DiskReplicaStore.open(disk, config.dataDir(), config.storage(), UUID::randomUUID);
         StateMachine machine = machines.get(replica) instanceof ListStateMachine before
-                ? before.reopened()
+                ? before.copyAfterRestart()
                 : stateMachineFactory.get();
         PeerTransport transport = network.map(n -> n.transport(replica))
                 .orElseGet(() -> new GrpcPeerTransport(

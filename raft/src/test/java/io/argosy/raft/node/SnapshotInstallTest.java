@@ -120,8 +120,8 @@ class SnapshotInstallTest {
     @AfterEach
     void close() throws IOException {
         for (Node node : nodes) {
-            node.replica.bulk().stop();
-            node.replica.bulk().step(); // closes the snapshot that it gave
+            node.replica.bulkTransferWorker().stop();
+            node.replica.bulkTransferWorker().step(); // closes the snapshot that it gave
             node.store.close();
         }
     }
@@ -129,7 +129,7 @@ class SnapshotInstallTest {
     /** The restored state allows the trim at once, but the core learns of that state only when the takeover ends. */
     @Test
     @Tag("R23")
-    void trimMayRunBeforeTheSnapshotRestoreNotification() {
+    void logCanBeTrimmedBeforeTheRaftCoreLearnsOfTheRestoredSnapshot() {
         deposedLeader.replica.trim(snapshotIndex);
         deposedLeader.replica.writer().step();
         assertThat(deposedLeader.store.log().firstIndex())
@@ -159,9 +159,9 @@ class SnapshotInstallTest {
 
         CompletableFuture<BulkTransferMessages.Response> toPeer = deposedLeader
                 .replica
-                .bulk()
+                .bulkTransferWorker()
                 .serve(leader.id, new BulkTransferMessages.ReadLog(index, index, SEGMENT_BYTES));
-        deposedLeader.replica.bulk().step();
+        deposedLeader.replica.bulkTransferWorker().step();
         assertThat(toPeer.getNow(null))
                 .isInstanceOfSatisfying(
                         BulkTransferMessages.LogChunk.class,
@@ -197,7 +197,7 @@ class SnapshotInstallTest {
                         (code, cause) -> {}),
                 new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
         nodes.add(new Node(id, replica, store, machine));
-        workers.addAll(List.of(replica, replica.writer(), replica.applier(), replica.bulk()));
+        workers.addAll(List.of(replica, replica.writer(), replica.applier(), replica.bulkTransferWorker()));
         replica.start();
     }
 

@@ -224,22 +224,23 @@ class SnapshotTest {
             ListStateMachine machine = new ListStateMachine();
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
 
-            assertThat(source.open(() -> 1))
+            assertThat(source.offerRecentOrNewSnapshot(() -> 1))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.Rejected.class,
                             rejected -> assertThat(rejected.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
 
-            assertThat(source.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
+            assertThat(source.logTrimLimitIndex()).isEqualTo(Long.MAX_VALUE);
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             appendAndSync(store, List.of(first));
             machine.apply(List.of(first));
-            assertThat(source.open(() -> 2)).isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
+            assertThat(source.offerRecentOrNewSnapshot(() -> 2))
+                    .isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
             source.releaseSnapshot();
         }
     }
 
     @Test
-    void slowlyCreatedSnapshotIsKeptForThePeersRetry() throws Exception {
+    void slowlyCreatedSnapshotIsReusedWhenThePeerRetries() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
             ListStateMachine machine = new ListStateMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
@@ -247,12 +248,13 @@ class SnapshotTest {
             machine.apply(List.of(first));
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
             // Five minutes pass between the start of the snapshot and its end, when it pins the log.
-            LongSupplier nanoClock = () -> source.pinnedIndex() == Long.MAX_VALUE ? 0 : TimeUnit.MINUTES.toNanos(5);
-            var taken = (BulkTransferMessages.OpenedSnapshot) source.open(nanoClock);
+            LongSupplier nanoClock =
+                    () -> source.logTrimLimitIndex() == Long.MAX_VALUE ? 0 : TimeUnit.MINUTES.toNanos(5);
+            var taken = (BulkTransferMessages.OpenedSnapshot) source.offerRecentOrNewSnapshot(nanoClock);
 
             source.step(nanoClock.getAsLong());
 
-            assertThat(source.open(nanoClock))
+            assertThat(source.offerRecentOrNewSnapshot(nanoClock))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.OpenedSnapshot.class,
                             again -> assertThat(again.id()).isEqualTo(taken.id()));
@@ -270,7 +272,7 @@ class SnapshotTest {
             store.restoredState(1);
             assertThat(store.log().corruptRanges()).isNotEmpty();
 
-            assertThat(new PeerSnapshotServer(machine, store).open(() -> 1))
+            assertThat(new PeerSnapshotServer(machine, store).offerRecentOrNewSnapshot(() -> 1))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.Rejected.class,
                             rejected -> assertThat(rejected.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));

@@ -91,11 +91,11 @@ public final class SteppedReplica {
     }
 
     public long stepBulkTransfer() {
-        return replica.bulk().step();
+        return replica.bulkTransferWorker().step();
     }
 
     /** Reports that a worker threw an exception. */
-    public void fail(String lane, Throwable cause) {
+    public void onWorkerFailed(String lane, Throwable cause) {
         replica.fail(lane, cause);
     }
 
@@ -121,14 +121,14 @@ public final class SteppedReplica {
     }
 
     public ScrubStatus scrubStatus() {
-        return replica.bulk().scrubStatus();
+        return replica.bulkTransferWorker().scrubStatus();
     }
 
     public CompletableFuture<UUID> bootstrap() {
         return replica.bootstrap();
     }
 
-    public RaftNode.AdminOperations operations() {
+    public RaftNode.AdminOperations adminOperations() {
         return replica.operations();
     }
 

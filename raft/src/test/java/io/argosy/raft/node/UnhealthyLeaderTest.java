@@ -65,7 +65,7 @@ class UnhealthyLeaderTest {
         await(firstReplica().bootstrap());
         runUntil(() -> leader().isPresent());
         runUntil(() -> firstReplica().status().isLeader()
-                || await(leader().orElseThrow().operations().transferLeadership(Optional.of(FIRST)))
+                || await(leader().orElseThrow().adminOperations().transferLeadership(Optional.of(FIRST)))
                         instanceof RaftAdminResult.Done);
         runUntil(() -> firstReplica().status().isLeader());
         assertThat(propose(firstReplica(), 1)).isInstanceOf(ProposeResult.Committed.class);
@@ -176,7 +176,7 @@ class UnhealthyLeaderTest {
     }
 
     @Test
-    void stepDownAndElectionAreLoggedWithTheirReasonAndTheLongestDelays() {
+    void stepDownAndElectionAreLoggedWithTheReasonAndRecentPeakLatencies() {
         Logger logger = (Logger) LoggerFactory.getLogger(ReplicaEventLoop.class);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
         logged.list = new CopyOnWriteArrayList<>();

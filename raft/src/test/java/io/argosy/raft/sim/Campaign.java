@@ -54,7 +54,7 @@ public final class Campaign {
             long timeLimitMinutes,
             int jobs,
             boolean resume,
-            boolean runTwice,
+            boolean runEachSeedTwice,
             boolean replay,
             Plan plan,
             Path directory) {
@@ -210,7 +210,7 @@ public final class Campaign {
             Plan plan = options.plan.withSeed(seed.get());
             PlanRun attempt = PlanRun.execute(plan, workloads);
             Optional<String> failure = attempt.failure();
-            if (failure.isEmpty() && options.runTwice) {
+            if (failure.isEmpty() && options.runEachSeedTwice) {
                 PlanRun again = PlanRun.execute(plan, workloads);
                 failure = again.failure();
                 if (failure.isEmpty()

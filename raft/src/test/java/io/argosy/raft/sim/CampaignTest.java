@@ -43,9 +43,9 @@ final class CampaignTest {
         assertThat(run("--from", "1", "--seeds", "3", "--without", "loss")).isZero();
         assertThat(run("--from", "1", "--seeds", "1", "--resume")).isZero();
 
-        assertThat(resumePoint("ledger-from-1")).isEqualTo("3");
-        assertThat(resumePoint("ledger-from-500")).isEqualTo("502");
-        assertThat(resumePoint("ledger-from-1-without-LOSS")).isEqualTo("4");
+        assertThat(readNextSeedFile("ledger-from-1")).isEqualTo("3");
+        assertThat(readNextSeedFile("ledger-from-500")).isEqualTo("502");
+        assertThat(readNextSeedFile("ledger-from-1-without-LOSS")).isEqualTo("4");
     }
 
     @Test
@@ -59,7 +59,7 @@ final class CampaignTest {
                     int run = runs.incrementAndGet();
                     if (run == 1) {
                         othersWentOn.orTimeout(1, TimeUnit.MINUTES).join();
-                        places.add(resumePoint("ledger-from-1"));
+                        places.add(readNextSeedFile("ledger-from-1"));
                     } else if (run == 3) {
                         othersWentOn.complete(null);
                     }
@@ -117,7 +117,7 @@ final class CampaignTest {
                 new LeaderResigned(5));
 
         assertThat(all).hasSameSizeAs(RaftMessage.class.getPermittedSubclasses());
-        assertThat(all.stream().map(TraceFormatter::of))
+        assertThat(all.stream().map(TraceFormatter::formatEvent))
                 .containsExactly(
                         "would you vote for me in term 5, my log ends with entry 12 of term 4, the leader has died",
                         "no, votes not, is in term 5: leader alive",
@@ -133,11 +133,11 @@ final class CampaignTest {
 
     private static final class FailingWorkload implements Workload {
 
-        private final Workload ledger = new Ledger();
+        private final Workload ledgerWorkload = new Ledger();
 
         @Override
         public SimulatedStateMachine createStateMachine(int position, Disk disk) {
-            return ledger.createStateMachine(position, disk);
+            return ledgerWorkload.createStateMachine(position, disk);
         }
 
         @Override
@@ -147,7 +147,7 @@ final class CampaignTest {
 
         @Override
         public long operationOf(ByteBuffer payload) {
-            return ledger.operationOf(payload);
+            return ledgerWorkload.operationOf(payload);
         }
     }
 
@@ -163,7 +163,7 @@ final class CampaignTest {
         return Campaign.run(all, workloads);
     }
 
-    private String resumePoint(String campaign) {
+    private String readNextSeedFile(String campaign) {
         return readCampaignFile(campaign, "next-seed");
     }
 

@@ -97,7 +97,7 @@ final class Chaos {
                 cluster.network().cutLink(victim.replicaIndex(), other.replicaIndex());
             }
         }
-        healLater();
+        scheduleNetworkHeal();
     }
 
     private void cutLink(SimulatedReplica a, SimulatedReplica b) {
@@ -105,10 +105,10 @@ final class Chaos {
         if (random.nextBoolean()) {
             cluster.network().cutLink(b.replicaIndex(), a.replicaIndex());
         }
-        healLater();
+        scheduleNetworkHeal();
     }
 
-    private void healLater() {
+    private void scheduleNetworkHeal() {
         events.schedule(random.nextLong(3_000) * MILLI, cluster.network()::healAll);
     }
 }

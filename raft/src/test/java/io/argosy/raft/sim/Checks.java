@@ -22,7 +22,7 @@ final class Checks {
     private final RaftSimulation simulation;
     private final Check[] checks;
     private long[] committedTerms = new long[1024];
-    private int[] committedCrcs = new int[1024];
+    private int[] committedEntryCrcs = new int[1024];
     private boolean[] committedCrcKnown = new boolean[1024];
     private long committedIndex;
     private long highestLeaderTerm;
@@ -30,7 +30,7 @@ final class Checks {
 
     Checks(RaftSimulation simulation) {
         this.simulation = simulation;
-        this.checks = Rules.all(simulation, this).toArray(Check[]::new);
+        this.checks = Rules.allChecks(simulation, this).toArray(Check[]::new);
     }
 
     void require(boolean holds, SimulatedNode node, String rule) {
@@ -75,7 +75,7 @@ final class Checks {
             long term = node.termAt(index);
             if (index >= committedTerms.length) {
                 committedTerms = Arrays.copyOf(committedTerms, committedTerms.length * 2);
-                committedCrcs = Arrays.copyOf(committedCrcs, committedTerms.length);
+                committedEntryCrcs = Arrays.copyOf(committedEntryCrcs, committedTerms.length);
                 committedCrcKnown = Arrays.copyOf(committedCrcKnown, committedTerms.length);
             }
             committedTerms[(int) index] = term;
@@ -129,9 +129,9 @@ final class Checks {
         int crc = LogEntry.crcOf(entry.payload());
         if (!committedCrcKnown[index]) {
             committedCrcKnown[index] = true;
-            committedCrcs[index] = crc;
+            committedEntryCrcs[index] = crc;
         }
-        if (committedCrcs[index] != crc) {
+        if (committedEntryCrcs[index] != crc) {
             throw violation(node, "E4 " + where + " shows " + entry + " with other content");
         }
     }
@@ -142,7 +142,7 @@ final class Checks {
         for (RaftMember member : now.members()) {
             require(!before.isRetired(member.id()), node, "E10 R37 uses an id again: " + now);
             require(
-                    !before.hasStoreMismatch(member.id(), member.storeUuid()),
+                    !before.isMemberWithDifferentStoreUuid(member.id(), member.storeUuid()),
                     node,
                     "E10 R36 gives an id to another store: " + now);
         }
@@ -177,14 +177,14 @@ final class Checks {
         }
         Map.Entry<Long, Membership> expected = memberships.floorEntry(index);
         if (expected != null
-                && !snapshot.config()
+                && !snapshot.membership()
                         .filter(c ->
                                 c.index() == expected.getKey() && c.membership().equals(expected.getValue()))
                         .isPresent()) {
             throw violation(
                     node,
-                    "R25 offers a snapshot of index " + index + " with membership " + snapshot.config() + ", which is "
-                            + expected);
+                    "R25 offers a snapshot of index " + index + " with membership " + snapshot.membership()
+                            + ", which is " + expected);
         }
     }
 

@@ -85,7 +85,7 @@ final class Clients {
                 ? nodes.get(random.nextInt(nodes.size()))
                 : simulation.anyLeader().orElse(nodes.get(random.nextInt(nodes.size())));
         int kind = random.nextInt(10);
-        node.runInProcess(() -> {
+        node.runInCurrentProcess(() -> {
             if (kind < 7) {
                 propose(node);
             } else if (kind < 9) {

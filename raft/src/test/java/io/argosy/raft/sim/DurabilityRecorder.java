@@ -31,7 +31,7 @@ final class DurabilityRecorder {
 
     private final SimulatedNode node;
     private final Checks checks;
-    private long[] terms = new long[256];
+    private long[] entryTerms = new long[256];
     private long lastIndex;
     /** Held for certain as long as the machine runs: synced, or written where the group is content with that. */
     private long syncedIndex;
@@ -83,11 +83,11 @@ final class DurabilityRecorder {
     }
 
     long termAt(long index) {
-        return index >= 1 && index <= lastIndex ? terms[(int) index] : -1;
+        return index >= 1 && index <= lastIndex ? entryTerms[(int) index] : -1;
     }
 
     boolean hasSyncedEntry(long index, long term) {
-        return index <= syncedIndex && terms[(int) index] == term;
+        return index <= syncedIndex && entryTerms[(int) index] == term;
     }
 
     /** Before the last loss of power, or now. */
@@ -99,17 +99,17 @@ final class DurabilityRecorder {
     /** Unsynced entries may be gone, and the store must detect that possibility. */
     void onPowerLoss() {
         if (asyncFlush) {
-            termsBeforePowerLoss = Arrays.copyOf(terms, (int) syncedIndex + 1);
+            termsBeforePowerLoss = Arrays.copyOf(entryTerms, (int) syncedIndex + 1);
             syncedIndex = Math.min(syncedIndex, durableIndex);
             hardState = hardState.withUnknownLogEnd();
         }
     }
 
     private void recordEntryTerm(long index, long term) {
-        if (index >= terms.length) {
-            terms = Arrays.copyOf(terms, (int) index * 2);
+        if (index >= entryTerms.length) {
+            entryTerms = Arrays.copyOf(entryTerms, (int) index * 2);
         }
-        terms[(int) index] = term;
+        entryTerms[(int) index] = term;
         lastIndex = index;
     }
 
@@ -118,7 +118,7 @@ final class DurabilityRecorder {
         checks.checkSnapshot(node, snapshot);
         for (long index = snapshot.index() + 1; index <= Math.min(syncedIndex, checks.committedIndex()); index++) {
             checks.require(
-                    terms[(int) index] != checks.committedTerm(index),
+                    entryTerms[(int) index] != checks.committedTerm(index),
                     node,
                     "R26 a snapshot of index " + snapshot.index() + " takes away committed entry " + index);
         }
@@ -142,7 +142,7 @@ final class DurabilityRecorder {
             checks.require(
                     found.term() > hardState.term()
                             || found.equals(hardState)
-                            || isNewerVote(found)
+                            || hasNotVotedInSameTerm(found)
                             || differsOnlyByUnknownLogEnd(found),
                     node,
                     "R1 hard state was " + hardState + " and is " + found);
@@ -171,12 +171,12 @@ final class DurabilityRecorder {
             long term = starts.get(at).term();
             if (index <= syncedIndex && !damageable) {
                 checks.require(
-                        terms[(int) index] == term,
+                        entryTerms[(int) index] == term,
                         node,
-                        "R29 entry " + index + " was of term " + terms[(int) index] + " and is of " + term);
+                        "R29 entry " + index + " was of term " + entryTerms[(int) index] + " and is of " + term);
             }
             // The log does not know the term of an entry in a gap until it is repaired.
-            recordEntryTerm(index, index <= syncedIndex && !log.termKnown(index) ? terms[(int) index] : term);
+            recordEntryTerm(index, index <= syncedIndex && !log.isTermKnown(index) ? entryTerms[(int) index] : term);
         }
         lastIndex = log.lastIndex();
         // Opening makes durable what it finds, or else it could not build on it.
@@ -204,17 +204,18 @@ final class DurabilityRecorder {
             }
             boolean known = termsKnown[(int) (index - range.from())];
             checks.require(
-                    term == terms[(int) index] || (!known && checks.isCommitted(index, term)),
+                    term == entryTerms[(int) index] || (!known && checks.isCommitted(index, term)),
                     node,
-                    "R32 entry " + index + " was of term " + terms[(int) index] + " and is repaired as of " + term);
-            terms[(int) index] = term;
+                    "R32 entry " + index + " was of term " + entryTerms[(int) index] + " and is repaired as of "
+                            + term);
+            entryTerms[(int) index] = term;
         }
         possiblyTornRanges = possiblyTornRanges.stream()
                 .filter(d -> d.fromIndex() < range.from() || d.toIndex() > range.to())
                 .toList();
     }
 
-    private boolean isNewerVote(HardState found) {
+    private boolean hasNotVotedInSameTerm(HardState found) {
         return found.term() == hardState.term() && hardState.votedFor().isEmpty();
     }
 
@@ -340,7 +341,7 @@ final class DurabilityRecorder {
             boolean[] termsKnown =
                     new boolean[(int) (patch.range().to() - patch.range().from() + 1)];
             for (int i = 0; i < termsKnown.length; i++) {
-                termsKnown[i] = log.termKnown(patch.range().from() + i);
+                termsKnown[i] = log.isTermKnown(patch.range().from() + i);
             }
             boolean inserted = store.insertSegment(patch);
             if (inserted) {
@@ -426,7 +427,7 @@ final class DurabilityRecorder {
                 // What is lost with its term stays where it is until it is repaired; what follows it says nothing of
                 // it.
                 long before = entry.index() - 1;
-                checks.onAppended(node, entry, log.termKnown(before) ? termAt(before) : -1);
+                checks.onAppended(node, entry, log.isTermKnown(before) ? termAt(before) : -1);
                 recordEntryTerm(entry.index(), entry.term());
             }
             if (asyncFlush) {
@@ -507,13 +508,13 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public long segmentStart(long index) {
-            return log.segmentStart(index);
+        public long firstIndexOfSegmentContaining(long index) {
+            return log.firstIndexOfSegmentContaining(index);
         }
 
         @Override
-        public boolean termKnown(long index) {
-            return log.termKnown(index);
+        public boolean isTermKnown(long index) {
+            return log.isTermKnown(index);
         }
 
         @Override
@@ -537,8 +538,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public List<String> degradedFiles() {
-            return log.degradedFiles();
+        public List<String> filesWithCorruptMetadata() {
+            return log.filesWithCorruptMetadata();
         }
 
         @Override

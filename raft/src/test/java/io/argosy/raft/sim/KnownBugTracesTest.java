@@ -24,10 +24,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *       {@code olderTermEntryOnAMajorityMayStillBeReplaced}
  *   <li>single-server change: {@code singleServerMembershipBugIsPrevented},
  *       {@code singleServerMembershipBugIsPrevented}
- *   <li>append ABA: {@code earlierWriteInTheSameTermDoesNotMarkOverwritingEntriesDurable},
+ *   <li>append ABA: {@code fsyncOfOverwrittenEntriesDoesNotMakeReplacementsDurableWithinOneTerm},
  *       {@code fsyncOfTruncatedEntriesDoesNotMakeTheirReplacementsDurable}
  *   <li>read-index retry: {@code retriedReadIsNotConfirmedByResponsesToTheFirstAttempt}
- *   <li>pre-vote with check-quorum: {@code replicaThatReturnsWithAHigherTermFollowsAndTheGroupContinues},
+ *   <li>pre-vote with check-quorum: {@code groupSettlesOnALeaderAfterAReplicaRejoinsWithAHigherTerm},
  *       {@code partitionedReplicaRejoinsWithoutDeposingTheLeader}
  * </ul>
  */
@@ -95,7 +95,7 @@ class KnownBugTracesTest {
      * again and again.
      */
     @Test
-    void replicaThatReturnsWithAHigherTermFollowsAndTheGroupContinues() {
+    void groupSettlesOnALeaderAfterAReplicaRejoinsWithAHigherTerm() {
         RaftSimulation simulation = RaftSimulation.withoutFaults(3, 5);
         simulation.runFor(1_000 * MILLI);
         SimulatedNode leader = simulation.anyLeader().orElseThrow();
@@ -227,7 +227,7 @@ class KnownBugTracesTest {
 
     private static CompletableFuture<RaftAdminResult> submit(
             SimulatedNode node, Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
-        return request.apply(node.replica().operations());
+        return request.apply(node.replica().adminOperations());
     }
 
     private static RaftAdminResult submitAndWait(

@@ -73,8 +73,8 @@ class LinkGraphsTest {
         Optional<SimulatedNode> leader = simulation.anyLeader();
         if (leader.isPresent() && leader.get().nodeIndex() != wanted) {
             ReplicaId id = simulation.nodes().get(wanted).id();
-            leader.get().runInProcess(() -> {
-                var unused = leader.get().replica().operations().transferLeadership(Optional.of(id));
+            leader.get().runInCurrentProcess(() -> {
+                var unused = leader.get().replica().adminOperations().transferLeadership(Optional.of(id));
             });
         }
         return leader.isPresent() && leader.get().nodeIndex() == wanted;

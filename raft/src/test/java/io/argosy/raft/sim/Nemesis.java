@@ -27,7 +27,7 @@ final class Nemesis {
     /** Injects one kind of fault. Features add their own: membership changes, transfers and snapshots. */
     @FunctionalInterface
     interface Action {
-        void inject(SimulatedNode victim);
+        void injectFault(SimulatedNode victim);
     }
 
     private final RaftSimulation simulation;
@@ -65,13 +65,13 @@ final class Nemesis {
         registerFaultAction(FaultClass.APPLY_STALL, v -> v.stallApply(randomSkewedDuration(3_000)));
         registerFaultAction(FaultClass.DISK_ERROR, this::failDisk);
         registerFaultAction(FaultClass.BIT_FLIP, this::flipBits);
-        registerFaultAction(FaultClass.TRIM, v -> trim());
+        registerFaultAction(FaultClass.TRIM, v -> trimFullyReplicatedLog());
         registerFaultAction(FaultClass.TRANSFER, v -> transferLeadership());
         registerFaultAction(FaultClass.PRIORITY, v -> changePriority());
         registerFaultAction(FaultClass.SNAPSHOT, this::trimAggressively);
         registerFaultAction(FaultClass.POWER_LOSS_IN_WRITE, v -> v.losePowerSoon(40));
         registerFaultAction(FaultClass.MEMBERSHIP, v -> changeMembership());
-        registerFaultAction(FaultClass.WIPE, this::wipe);
+        registerFaultAction(FaultClass.WIPE, this::wipeDisk);
         registerFaultAction(FaultClass.MISDIRECT, this::misplaceSectors);
         registerFaultAction(FaultClass.ASYNC, v -> changeFlushMode());
         registerFaultAction(FaultClass.DISK_FULL, v -> v.fillDisk(random.nextInt(40_000), randomSkewedDuration(4_000)));
@@ -113,14 +113,14 @@ final class Nemesis {
                 random = scheduleRandom.split();
                 int number = faultCount++;
                 if (enabledFaultNumbers.isEmpty() || enabledFaultNumbers.get().contains(number)) {
-                    inject(number);
+                    injectFault(number);
                 }
                 scheduleNextFault();
             }
         });
     }
 
-    private void inject(int number) {
+    private void injectFault(int number) {
         FaultClass kind = faultClasses.get(random.nextInt(faultClasses.size()));
         SimulatedNode victim = random.nextInt(3) == 0 ? simulation.anyLeader().orElse(randomNode()) : randomNode();
         Action action = actions.get(kind);
@@ -129,7 +129,7 @@ final class Nemesis {
             simulation
                     .trace()
                     .add(victim.nodeIndex(), "is struck", "number " + number + ", " + kind, faultClasses.indexOf(kind));
-            action.inject(victim);
+            action.injectFault(victim);
         }
     }
 
@@ -329,7 +329,7 @@ final class Nemesis {
      * Only if the group survives without the disk, under every membership that may be in force; an operator then
      * replaces the replica.
      */
-    private void wipe(SimulatedNode victim) {
+    private void wipeDisk(SimulatedNode victim) {
         boolean voter = simulation.nodes().stream()
                 .flatMap(node -> node.membership().stream())
                 .anyMatch(membership -> membership.voter(victim.id()).isPresent());
@@ -379,7 +379,7 @@ final class Nemesis {
             // Disks that are lost are the nemesis's own knowledge.
             if (membership.voter(leaving).isPresent()
                     && membership.voters().size() > 1
-                    && simulation.hasIntactMajority(membership.without(leaving), Optional.empty())) {
+                    && simulation.hasIntactMajority(membership.withoutMember(leaving), Optional.empty())) {
                 requestAdminChange(operations -> operations.remove(leaving));
             }
         }
@@ -406,9 +406,9 @@ final class Nemesis {
     private void requestAdminChange(Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
         simulation
                 .anyLeader()
-                .ifPresent(leader -> leader.runInProcess(() -> {
+                .ifPresent(leader -> leader.runInCurrentProcess(() -> {
                     CompletableFuture<RaftAdminResult> unused = request.apply(
-                                    leader.replica().operations())
+                                    leader.replica().adminOperations())
                             .whenComplete((result, failure) -> events.schedule(0, () -> {
                                 if (failure != null) {
                                     throw new Violation(
@@ -431,14 +431,14 @@ final class Nemesis {
             events.schedule(random.nextLong(spanNanos), () -> {
                 for (SimulatedNode node : simulation.nodes()) {
                     long upTo = Math.min(node.machine().appliedIndex(), node.firstNeededIndex() - 1);
-                    node.runInProcess(() -> node.replica().trim(upTo));
+                    node.runInCurrentProcess(() -> node.replica().trim(upTo));
                 }
             });
         }
     }
 
     /** Trims up to where every replica has the log. */
-    private void trim() {
+    private void trimFullyReplicatedLog() {
         long everywhere = simulation.checks().committedIndex();
         for (SimulatedNode node : simulation.nodes()) {
             everywhere = Math.min(everywhere, node.durability().syncedIndex());
@@ -455,7 +455,7 @@ final class Nemesis {
         }
         for (SimulatedNode node : simulation.nodes()) {
             long upTo = everywhere;
-            node.runInProcess(() -> node.replica().trim(upTo));
+            node.runInCurrentProcess(() -> node.replica().trim(upTo));
         }
     }
 }

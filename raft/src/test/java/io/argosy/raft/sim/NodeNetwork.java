@@ -241,7 +241,7 @@ final class NodeNetwork {
     private record SentMessage(ReplicaId to, RaftMessage message) {
         @Override
         public String toString() {
-            return "to " + TraceFormatter.formatReplica(to) + ": " + TraceFormatter.of(message);
+            return "to " + TraceFormatter.formatReplica(to) + ": " + TraceFormatter.formatEvent(message);
         }
     }
 
@@ -275,7 +275,7 @@ final class NodeNetwork {
 
         /** As the process finds it: later if it is stopped. */
         private void notifyListener(java.util.function.Consumer<PeerListener> notification) {
-            node.runInProcess(() -> listener.ifPresent(notification));
+            node.runInCurrentProcess(() -> listener.ifPresent(notification));
         }
 
         @Override
@@ -357,7 +357,7 @@ final class NodeNetwork {
             });
             events.schedule(
                     RPC_TIMEOUT_NANOS,
-                    () -> node.runInProcess(() -> {
+                    () -> node.runInCurrentProcess(() -> {
                         if (!response.isDone()) {
                             response.completeExceptionally(new IllegalStateException("timed out"));
                         }
@@ -370,7 +370,7 @@ final class NodeNetwork {
             if (links[from][node.nodeIndex()].cut) {
                 return;
             }
-            node.runInProcess(() -> {
+            node.runInCurrentProcess(() -> {
                 if (failure == null) {
                     complete(response, value);
                 } else {

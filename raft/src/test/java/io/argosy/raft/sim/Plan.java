@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * @param voters size of the group at bootstrap
  * @param durationSeconds virtual seconds of fault injection
  * @param requestsPerSecond requests per second
- * @param faultNumbers numbers of the nemesis's strikes that happen, the others don't; empty for all
+ * @param enabledFaultNumbers numbers of the nemesis's strikes that happen, the others don't; empty for all
  */
 public record Plan(
         long seed,
@@ -23,11 +23,11 @@ public record Plan(
         OptionalInt voters,
         OptionalInt durationSeconds,
         OptionalInt requestsPerSecond,
-        Optional<Set<Integer>> faultNumbers) {
+        Optional<Set<Integer>> enabledFaultNumbers) {
 
     public Plan {
         excludedFaults = excludedFaults.isEmpty() ? EnumSet.noneOf(FaultClass.class) : EnumSet.copyOf(excludedFaults);
-        faultNumbers = faultNumbers.map(TreeSet::new);
+        enabledFaultNumbers = enabledFaultNumbers.map(TreeSet::new);
     }
 
     /** The seed as it is. */
@@ -42,23 +42,26 @@ public record Plan(
     }
 
     Plan withSeed(long other) {
-        return new Plan(other, excludedFaults, voters, durationSeconds, requestsPerSecond, faultNumbers);
+        return new Plan(other, excludedFaults, voters, durationSeconds, requestsPerSecond, enabledFaultNumbers);
     }
 
     Plan withoutFaults(Set<FaultClass> kinds) {
-        return new Plan(seed, kinds, voters, durationSeconds, requestsPerSecond, faultNumbers);
+        return new Plan(seed, kinds, voters, durationSeconds, requestsPerSecond, enabledFaultNumbers);
     }
 
     Plan withVoters(int count) {
-        return new Plan(seed, excludedFaults, OptionalInt.of(count), durationSeconds, requestsPerSecond, faultNumbers);
+        return new Plan(
+                seed, excludedFaults, OptionalInt.of(count), durationSeconds, requestsPerSecond, enabledFaultNumbers);
     }
 
     Plan withSeconds(int virtualSeconds) {
-        return new Plan(seed, excludedFaults, voters, OptionalInt.of(virtualSeconds), requestsPerSecond, faultNumbers);
+        return new Plan(
+                seed, excludedFaults, voters, OptionalInt.of(virtualSeconds), requestsPerSecond, enabledFaultNumbers);
     }
 
     Plan withRate(int requestsPerSecond) {
-        return new Plan(seed, excludedFaults, voters, durationSeconds, OptionalInt.of(requestsPerSecond), faultNumbers);
+        return new Plan(
+                seed, excludedFaults, voters, durationSeconds, OptionalInt.of(requestsPerSecond), enabledFaultNumbers);
     }
 
     Plan withFaultNumbers(Set<Integer> numbers) {
@@ -128,7 +131,7 @@ public record Plan(
         voters.ifPresent(count -> out.append(" --voters ").append(count));
         durationSeconds.ifPresent(count -> out.append(" --seconds ").append(count));
         requestsPerSecond.ifPresent(count -> out.append(" --rate ").append(count));
-        faultNumbers.ifPresent(numbers -> out.append(" --strikes ")
+        enabledFaultNumbers.ifPresent(numbers -> out.append(" --strikes ")
                 .append(
                         numbers.isEmpty()
                                 ? "none"

@@ -47,7 +47,7 @@ public final class RaftSimulation {
     private final RunStatistics statistics = new RunStatistics();
     private final Checks checks;
     private final NodeNetwork network;
-    private final StateHashChecker states;
+    private final StateHashChecker stateHashChecker;
     private final Clients clients;
     private final Nemesis nemesis;
     private final List<SimulatedNode> nodes = new ArrayList<>();
@@ -66,7 +66,7 @@ public final class RaftSimulation {
         this.parameters = draw.apply(random.split());
         this.trace = new Trace(events, nodeCount());
         this.checks = new Checks(this);
-        this.states = new StateHashChecker(this);
+        this.stateHashChecker = new StateHashChecker(this);
         this.network = new NodeNetwork(this, random.split(), nodeCount());
         this.clients = new Clients(this, random.split(), workload);
         Map<ReplicaId, InetSocketAddress> peers = new TreeMap<>();
@@ -96,7 +96,7 @@ public final class RaftSimulation {
     /** A world whose run has not begun. */
     public static RaftSimulation of(Plan plan, Workload workload) {
         return new RaftSimulation(
-                plan.seed(), workload, plan.faultNumbers(), random -> new SeedParameters(random, plan));
+                plan.seed(), workload, plan.enabledFaultNumbers(), random -> new SeedParameters(random, plan));
     }
 
     /** As {@link #of(Plan, Workload)}, with everything as the seed draws it. */
@@ -126,7 +126,7 @@ public final class RaftSimulation {
         nemesis.start();
         injectingFaults = true;
         runFor(parameters.virtualNanos);
-        recover();
+        stopFaultsAndRecover();
         runFinalChecks();
         statistics.seeds = 1;
         statistics.virtualNanos = events.nowNanos();
@@ -147,7 +147,7 @@ public final class RaftSimulation {
         bootstrapped.join();
     }
 
-    private void recover() {
+    private void stopFaultsAndRecover() {
         injectingFaults = false;
         nemesis.stop();
         network.healAll();
@@ -167,9 +167,9 @@ public final class RaftSimulation {
         clients.stop();
         // Damage that no read has met is found by the scrub only, at seeds that have one.
         if (parameters.isScrubEnabled()) {
-            nodes.forEach(SimulatedNode::expectScrubbing);
+            nodes.forEach(SimulatedNode::expectFullScrubPass);
         } else {
-            nodes.forEach(node -> node.runInProcess(() -> node.replica().verifyLog()));
+            nodes.forEach(node -> node.runInCurrentProcess(() -> node.replica().verifyLog()));
         }
         awaitCatchUp();
     }
@@ -262,7 +262,7 @@ public final class RaftSimulation {
         for (SimulatedNode node : nodes) {
             if (node.isUp() && isMember(node)) {
                 node.verifyCommittedLog();
-                states.compareHashWithOtherNodes(node);
+                stateHashChecker.compareHashWithOtherNodes(node);
                 checks.require(
                         node.appliedIndex() >= clients.acknowledgedIndex(),
                         node,
@@ -361,8 +361,8 @@ public final class RaftSimulation {
         return network;
     }
 
-    StateHashChecker states() {
-        return states;
+    StateHashChecker stateHashChecker() {
+        return stateHashChecker;
     }
 
     Clients clients() {

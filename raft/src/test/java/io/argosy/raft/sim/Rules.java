@@ -57,7 +57,7 @@ final class Rules {
 
     private Rules() {}
 
-    static List<Check> all(RaftSimulation simulation, Checks checks) {
+    static List<Check> allChecks(RaftSimulation simulation, Checks checks) {
         Map<Long, ReplicaId> votes = new HashMap<>();
         return List.of(
                 new OneLeaderPerTerm(checks),
@@ -606,17 +606,18 @@ final class Rules {
             requireMembershipNotOlder(node, committed, core.membershipAt(index), "knows");
             if (!node.durability().isCorrupt()) {
                 List<IndexedMembership> onDisk = node.durability().memberships();
-                Optional<IndexedMembership> newest = newestUpTo(index, onDisk);
+                Optional<IndexedMembership> newest = newestMembershipUpTo(index, onDisk);
                 requireMembershipNotOlder(node, committed, newest, "stores");
                 requireMembershipNotOlder(
                         node,
-                        newestUpTo(core.durableIndex(), onDisk),
+                        newestMembershipUpTo(core.durableIndex(), onDisk),
                         core.membershipAt(core.durableIndex()),
                         "uses, besides what it stores,");
             }
         }
 
-        private static Optional<IndexedMembership> newestUpTo(long index, List<IndexedMembership> memberships) {
+        private static Optional<IndexedMembership> newestMembershipUpTo(
+                long index, List<IndexedMembership> memberships) {
             for (int i = memberships.size() - 1; i >= 0; i--) {
                 if (memberships.get(i).index() <= index) {
                     return Optional.of(memberships.get(i));
@@ -625,7 +626,7 @@ final class Rules {
             return Optional.empty();
         }
 
-        private Membership interned(IndexedMembership indexed) {
+        private Membership internMembership(IndexedMembership indexed) {
             return internedByIdentity.computeIfAbsent(
                     indexed.membership(), instance -> internedMemberships.computeIfAbsent(instance, first -> first));
         }
@@ -639,7 +640,7 @@ final class Rules {
                     && (actual.isEmpty()
                             || actual.get().index() < expected.get().index()
                             || (actual.get().index() == expected.get().index()
-                                    && !interned(actual.get()).equals(interned(expected.get()))))) {
+                                    && !internMembership(actual.get()).equals(internMembership(expected.get()))))) {
                 throw checks.violation(node, "E15 " + verb + " membership " + actual + ", in the log is " + expected);
             }
         }

@@ -13,7 +13,7 @@ final class SeedParameters {
 
     static final long MILLI = 1_000_000;
     private static final int[] VOTER_COUNTS = {3, 3, 3, 3, 5, 5, 5, 7, 1, 2, 4};
-    private static final List<FaultClass> LATER_ADDED_FAULTS = List.of(
+    private static final List<FaultClass> ADDITIONAL_FAULT_CLASSES = List.of(
             FaultClass.TRANSFER,
             FaultClass.PRIORITY,
             FaultClass.SNAPSHOT,
@@ -101,7 +101,7 @@ final class SeedParameters {
                 small ? 200_000 : 100 << 20);
         int segmentBytes = SEGMENT_BYTES[random.nextInt(SEGMENT_BYTES.length)];
         // Drawn last, as kinds that come later must be: the seeds before them stay what they were.
-        for (FaultClass fault : LATER_ADDED_FAULTS) {
+        for (FaultClass fault : ADDITIONAL_FAULT_CLASSES) {
             if (random.nextInt(4) == 0 && !without.contains(fault)) {
                 faults.add(fault);
             }

@@ -20,7 +20,7 @@ class SeedsTest {
     private static final long SEED_COUNT = LongRun.ENABLED ? 100 : 8;
 
     /** Among so many, each kind of fault happens. */
-    private static final long FULL_COVERAGE_SEEDS = 100;
+    private static final long SEED_COUNT_COVERING_ALL_FAULTS = 100;
 
     /** A seed runs another history with what did not exist when it found something. */
     private static final Set<FaultClass> FAULTS_EXCLUDED_FROM_OLD_SEEDS =
@@ -43,7 +43,7 @@ class SeedsTest {
         }
         // A run that does nothing proves nothing; of few seeds not each kind can be expected.
         assertThat(sum.elections).isGreaterThanOrEqualTo(seeds);
-        if (seeds < FULL_COVERAGE_SEEDS) {
+        if (seeds < SEED_COUNT_COVERING_ALL_FAULTS) {
             return;
         }
         assertThat(sum.faults).containsOnlyKeys(Nemesis.injectableFaultClasses());
@@ -143,7 +143,7 @@ class SeedsTest {
 
     /** The known terms of corrupt entries were applied to their replacements when those were lost too. */
     @Test
-    void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() {
+    void truncationDiscardsTheRecordedTermsOfCorruptEntries() {
         assertSeedPasses(10403952, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
@@ -164,7 +164,7 @@ class SeedsTest {
      * after the end of the log.
      */
     @Test
-    void truncatedEntriesAreNoLongerVerified() {
+    void heartbeatDoesNotCommitEntriesThatWereMatchedAndThenTruncated() {
         assertSeedPasses(100046050, EnumSet.of(FaultClass.DIRECT_IO));
     }
 

@@ -59,7 +59,7 @@ final class Shrinker {
     }
 
     /** A rule's number, or the sentence up to where it names the replica and the time. */
-    static String ruleOf(String failure) {
+    static String violatedRuleOf(String failure) {
         String first = failure.split("[ :]", 2)[0];
         if (first.matches("[A-Z]+[0-9]+")) {
             return first;
@@ -80,12 +80,13 @@ final class Shrinker {
         runs++;
         PlanRun attempt = PlanRun.execute(candidate, workloads);
         Optional<String> again = attempt.failure();
-        if (again.isEmpty() || (!violatedRule.isEmpty() && !ruleOf(again.get()).equals(violatedRule))) {
+        if (again.isEmpty()
+                || (!violatedRule.isEmpty() && !violatedRuleOf(again.get()).equals(violatedRule))) {
             return false;
         }
         plan = candidate;
         failure = again.get();
-        violatedRule = ruleOf(failure);
+        violatedRule = violatedRuleOf(failure);
         faultCount = attempt.simulation().faultCount();
         return true;
     }
@@ -134,7 +135,8 @@ final class Shrinker {
     private boolean dropFaults() {
         List<Integer> left = new ArrayList<>();
         for (int i = 0; i < faultCount; i++) {
-            if (plan.faultNumbers().isEmpty() || plan.faultNumbers().get().contains(i)) {
+            if (plan.enabledFaultNumbers().isEmpty()
+                    || plan.enabledFaultNumbers().get().contains(i)) {
                 left.add(i);
             }
         }

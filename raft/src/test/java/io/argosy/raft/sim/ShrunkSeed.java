@@ -35,11 +35,11 @@ public record ShrunkSeed(
             }
             Shrinker.ShrinkResult smallest =
                     new Shrinker(Ledger::new, runsMax, Long.MAX_VALUE / 2).shrink(Plan.of(seed));
-            Optional<Set<Integer>> strikes = smallest.plan().faultNumbers();
+            Optional<Set<Integer>> strikes = smallest.plan().enabledFaultNumbers();
             if (strikes.isPresent()) {
                 String options = smallest.plan().toCommandLineOptions();
                 return new ShrunkSeed(
-                        Shrinker.ruleOf(found.get()),
+                        Shrinker.violatedRuleOf(found.get()),
                         options,
                         found.get(),
                         smallest.failure(),

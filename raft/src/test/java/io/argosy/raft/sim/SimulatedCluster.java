@@ -31,10 +31,10 @@ public final class SimulatedCluster {
     private final List<SimulatedReplica> replicas = new ArrayList<>();
     private Optional<Chaos> chaos = Optional.empty();
     private long fsyncNanos = 2 * MILLI;
-    private long lastSession;
+    private long lastStreamSessionId;
     private long lastProposalNumber;
     private long traceHash;
-    private int transfersStarted;
+    private int leadershipTransfersStarted;
     private final int initialVoters;
 
     private SimulatedCluster(int voterCount, int spares, long seed) {
@@ -218,18 +218,18 @@ public final class SimulatedCluster {
         return invariants.committedMembershipCount();
     }
 
-    public int transfersStarted() {
-        return transfersStarted;
+    public int leadershipTransfersStarted() {
+        return leadershipTransfersStarted;
     }
 
     /** Asks a replica that takes itself for the leader for a change that may be sensible. */
     void changeMembershipRandomly() {
         anyLeader()
-                .ifPresent(leader -> leader.changeMembership(
-                        nextChange(leader.core().membership().orElseThrow().membership())));
+                .ifPresent(leader -> leader.changeMembership(randomMembershipChange(
+                        leader.core().membership().orElseThrow().membership())));
     }
 
-    private MembershipChange nextChange(Membership now) {
+    private MembershipChange randomMembershipChange(Membership now) {
         List<ReplicaId> unused = replicas.stream()
                 .map(SimulatedReplica::id)
                 .filter(id -> now.member(id).isEmpty() && !now.isRetired(id))
@@ -256,7 +256,7 @@ public final class SimulatedCluster {
 
     void transferLeadershipRandomly() {
         anyLeader().ifPresent(leader -> {
-            transfersStarted++;
+            leadershipTransfersStarted++;
             leader.transferLeadership(
                     random.nextBoolean()
                             ? Optional.empty()
@@ -279,7 +279,7 @@ public final class SimulatedCluster {
     /** @param noticed the others see the connections reset, and a new one refused */
     public void kill(SimulatedReplica victim, boolean noticed) {
         victim.crash();
-        trace(victim.replicaIndex(), -1);
+        addToTraceHash(victim.replicaIndex(), -1);
         if (!noticed) {
             return;
         }
@@ -330,7 +330,7 @@ public final class SimulatedCluster {
     }
 
     private void openStream(SimulatedReplica from, SimulatedReplica to) {
-        long session = ++lastSession;
+        long session = ++lastStreamSessionId;
         events.schedule(random.nextLong(20 * MILLI), () -> from.onPeerStreamOpened(to.id(), session));
     }
 
@@ -370,8 +370,8 @@ public final class SimulatedCluster {
     void send(SimulatedReplica from, OutboundMessage outbound) {
         RaftMessage message = outbound.message();
         invariants.onSent(from, outbound.to(), message);
-        trace(from.replicaIndex() * 31L + outbound.to().value(), message.term());
-        trace(message.getClass().getSimpleName().hashCode(), traceValueOf(message));
+        addToTraceHash(from.replicaIndex() * 31L + outbound.to().value(), message.term());
+        addToTraceHash(message.getClass().getSimpleName().hashCode(), traceValueOf(message));
         network.send(from, replicas.get(outbound.to().value() - 1), message);
     }
 
@@ -385,7 +385,7 @@ public final class SimulatedCluster {
         return 0;
     }
 
-    private void trace(long what, long detail) {
+    private void addToTraceHash(long what, long detail) {
         traceHash = (traceHash * 31 + what) * 31 + detail * 7 + events.nowNanos();
     }
 

@@ -48,7 +48,7 @@ public final class SimulatedNode {
     private SimulatedStateMachine machine;
     private DurabilityRecorder durability;
     /** The record of the disk that was replaced, if any. */
-    private Optional<DurabilityRecorder> replacedDisk = Optional.empty();
+    private Optional<DurabilityRecorder> recorderOfReplacedDisk = Optional.empty();
 
     private Optional<Membership> membership = Optional.empty();
     private Optional<UUID> storeUuid = Optional.empty();
@@ -160,7 +160,7 @@ public final class SimulatedNode {
 
     /** The disk was replaced: the group knows another store under this id. */
     boolean isWiped() {
-        return replacedDisk.isPresent();
+        return recorderOfReplacedDisk.isPresent();
     }
 
     /** In force here, as far as it ever knew. */
@@ -172,7 +172,7 @@ public final class SimulatedNode {
     boolean isNonMember() {
         return membership
                 .filter(m -> storeUuid
-                        .filter(uuid -> !m.hasStoreMismatch(id(), uuid))
+                        .filter(uuid -> !m.isMemberWithDifferentStoreUuid(id(), uuid))
                         .isPresent())
                 .isEmpty();
     }
@@ -180,14 +180,16 @@ public final class SimulatedNode {
     /** Synced here once, if only on a disk that was taken out since. */
     boolean everStored(long index, long term) {
         return durability.everStored(index, term)
-                || replacedDisk.filter(g -> g.hasSyncedEntry(index, term)).isPresent();
+                || recorderOfReplacedDisk
+                        .filter(g -> g.hasSyncedEntry(index, term))
+                        .isPresent();
     }
 
     /** An operator replaces the disk by an empty one. */
     void wipe() {
         crash("is wiped", false);
         disk = new FaultyDisk(random.split()).enableDirectWrites(simulation.parameters().directIoBlockBytes);
-        replacedDisk = Optional.of(durability);
+        recorderOfReplacedDisk = Optional.of(durability);
         durability = new DurabilityRecorder(this, simulation.checks());
         machine = workload.createStateMachine(nodeIndex, new CurrentDisk(() -> this.disk));
         membership = Optional.empty();
@@ -229,14 +231,14 @@ public final class SimulatedNode {
     }
 
     int incarnation() {
-        return process == null ? -1 : process.number;
+        return process == null ? -1 : process.incarnation;
     }
 
     // ------------------------------------------------------------------------------------------ life and death
 
     private int startCount;
     private int startCountAtScrub;
-    private long scrubsExpected;
+    private long expectedScrubPassCount;
 
     void start() {
         if (process != null || unableToStart) {
@@ -296,7 +298,7 @@ public final class SimulatedNode {
                         nodeIndex,
                         "starts",
                         "with entries up to " + durability.lastIndex() + ", "
-                                + TraceFormatter.of(durability.hardState()),
+                                + TraceFormatter.formatEvent(durability.hardState()),
                         2);
         simulation.checks().onStarted(this);
         begun.start();
@@ -342,7 +344,7 @@ public final class SimulatedNode {
             return;
         }
         if (inTheMiddleOfAWrite) {
-            dying.abortWrite(1 + random.nextInt(6));
+            dying.losePowerDuringWrite(1 + random.nextInt(6));
         }
         simulation.trace().add(nodeIndex, how, "", 3);
         dying.ended = true;
@@ -384,7 +386,7 @@ public final class SimulatedNode {
     /** One of the next operations of the disk fails. */
     void failDisk(int operations) {
         errorInjected = true;
-        disk.failAt(1 + random.nextInt(operations));
+        disk.failNthOperation(1 + random.nextInt(operations));
         simulation.trace().add(nodeIndex, "disk errs", "soon", 4);
     }
 
@@ -392,16 +394,16 @@ public final class SimulatedNode {
     void heal() {
         diskStalledUntilNanos = 0;
         applyStalledUntilNanos = 0;
-        disk.failAt(-disk.operationCount() - 1);
+        disk.failNthOperation(-disk.operationCount() - 1);
         disk.losePowerAt(-disk.operationCount() - 1);
         disk.setQuota(Long.MAX_VALUE);
     }
 
     /** Runs the action as the process of this moment would: later if it is stopped, never if it is dead by then. */
-    void runInProcess(Runnable action) {
+    void runInCurrentProcess(Runnable action) {
         NodeProcess now = process;
         if (now != null) {
-            now.receive(action);
+            now.runOrDeferIfPaused(action);
         }
     }
 
@@ -421,7 +423,7 @@ public final class SimulatedNode {
 
     /** The process from start to death. */
     private final class NodeProcess implements FatalErrorHandler, StateMachine, LongSupplier {
-        private final int number;
+        private final int incarnation;
         private final SimulatedWorker loop = new SimulatedWorker("loop", this::stepEventLoop, () -> true);
         private final SimulatedWorker writer = new SimulatedWorker("log-writer", this::stepWriter, this::writerHasWork);
         private final SimulatedWorker applier = new SimulatedWorker("applier", this::stepApplier, this::applierHasWork);
@@ -435,8 +437,8 @@ public final class SimulatedNode {
         private final ArrayDeque<Runnable> deferredTasks = new ArrayDeque<>();
 
         @SuppressWarnings("NullAway.Init")
-        NodeProcess(int number) {
-            this.number = number;
+        NodeProcess(int incarnation) {
+            this.incarnation = incarnation;
         }
 
         WakeCallbacks wakeCallbacks() {
@@ -445,7 +447,7 @@ public final class SimulatedNode {
         }
 
         void start() {
-            runGuarded("start", () -> {
+            runReportingWorkerFailure("start", () -> {
                 replica.start();
             });
             loop.wake();
@@ -456,7 +458,7 @@ public final class SimulatedNode {
             if (!simulation.parameters().isScrubEnabled()) {
                 schedule(
                         random.nextLong(1_000 * MILLI),
-                        () -> runGuarded("verify", () -> {
+                        () -> runReportingWorkerFailure("verify", () -> {
                             replica.verifyLog();
                         }));
             }
@@ -465,12 +467,12 @@ public final class SimulatedNode {
         private void schedule(long delayNanos, Runnable action) {
             events.schedule(delayNanos, () -> {
                 if (!ended) {
-                    receive(action);
+                    runOrDeferIfPaused(action);
                 }
             });
         }
 
-        private void receive(Runnable action) {
+        private void runOrDeferIfPaused(Runnable action) {
             if (ended) {
                 return;
             }
@@ -493,7 +495,7 @@ public final class SimulatedNode {
             List<Runnable> all = List.copyOf(deferredTasks);
             deferredTasks.clear();
             for (Runnable action : all) {
-                receive(action);
+                runOrDeferIfPaused(action);
             }
         }
 
@@ -504,7 +506,7 @@ public final class SimulatedNode {
 
         private void runMaintenance() {
             if (diskStalledUntilNanos <= events.nowNanos()) {
-                runGuarded("log-keeper", () -> {
+                runReportingWorkerFailure("log-keeper", () -> {
                     try {
                         if (store != null) {
                             store.runMaintenance();
@@ -524,7 +526,7 @@ public final class SimulatedNode {
         private void flushStateMachine() {
             if (usesAsyncFlush()) {
                 // The state must not be durable before the log.
-                runGuarded("flush", () -> {
+                runReportingWorkerFailure("flush", () -> {
                     replica.syncLog();
                 });
             }
@@ -540,7 +542,7 @@ public final class SimulatedNode {
                     : random.nextLong(MILLI);
             schedule(
                     delay,
-                    () -> runGuarded("reader", () -> {
+                    () -> runReportingWorkerFailure("reader", () -> {
                         task.run();
                     }));
         }
@@ -592,7 +594,7 @@ public final class SimulatedNode {
             return stalled > 0 ? stalled : replica.stepApplier();
         }
 
-        void abortWrite(int operations) {
+        void losePowerDuringWrite(int operations) {
             if (writing) {
                 disk.losePowerAt(operations);
                 try {
@@ -603,11 +605,11 @@ public final class SimulatedNode {
             }
         }
 
-        private void runGuarded(String lane, Runnable step) {
+        private void runReportingWorkerFailure(String lane, Runnable step) {
             try {
                 step.run();
             } catch (RuntimeException e) {
-                replica.fail(lane, e);
+                replica.onWorkerFailed(lane, e);
             }
         }
 
@@ -646,14 +648,14 @@ public final class SimulatedNode {
                 simulation.checks().onApplied(SimulatedNode.this, entry);
             }
             machine.apply(entries);
-            simulation.states().compareHashIfSampled(SimulatedNode.this);
+            simulation.stateHashChecker().compareHashIfSampled(SimulatedNode.this);
         }
 
         @Override
         public long snapshot(Path toDirectory) throws IOException {
             long index = machine.snapshot(toDirectory);
             simulation.statistics().snapshotsTaken++;
-            simulation.states().compareHashWithOtherNodes(SimulatedNode.this);
+            simulation.stateHashChecker().compareHashWithOtherNodes(SimulatedNode.this);
             simulation.trace().add(nodeIndex, "snapshot", "up to entry " + index, index);
             return index;
         }
@@ -669,7 +671,7 @@ public final class SimulatedNode {
             machine.restore(fromDirectory);
             statePartiallyRestored = false;
             simulation.statistics().snapshotsRestored++;
-            simulation.states().compareHashWithOtherNodes(SimulatedNode.this);
+            simulation.stateHashChecker().compareHashWithOtherNodes(SimulatedNode.this);
             simulation
                     .trace()
                     .add(
@@ -749,7 +751,7 @@ public final class SimulatedNode {
                         wait = step.getAsLong();
                     }
                 } catch (RuntimeException e) {
-                    replica.fail(name, e);
+                    replica.onWorkerFailed(name, e);
                     return;
                 }
                 if (wait != SteppedReplica.WORKER_STOPPED && !ended) {
@@ -762,16 +764,16 @@ public final class SimulatedNode {
     }
 
     /** From now on nothing is damaged any more: what is must be found and repaired by the scrub alone. */
-    void expectScrubbing() {
+    void expectFullScrubPass() {
         // A scrub may be in progress, so only the next one is sure to read everything.
-        scrubsExpected = process == null ? 1 : replica().scrubStatus().completedPasses() + 2;
+        expectedScrubPassCount = process == null ? 1 : replica().scrubStatus().completedPasses() + 2;
         startCountAtScrub = startCount;
     }
 
     private boolean isScrubbed() {
         ScrubStatus status = replica().scrubStatus();
         return !simulation.parameters().isScrubEnabled()
-                || (status.completedPasses() >= (startCount == startCountAtScrub ? scrubsExpected : 1)
+                || (status.completedPasses() >= (startCount == startCountAtScrub ? expectedScrubPassCount : 1)
                         && status.openIssues().stream().allMatch(this::isInCorruptFile));
     }
 

@@ -21,9 +21,9 @@ class SimulatedNodeTest {
 
         node.pause(100 * MILLI);
         simulation.runFor(50 * MILLI);
-        node.runInProcess(() -> received.add("first"));
+        node.runInCurrentProcess(() -> received.add("first"));
         node.pause(100 * MILLI);
-        node.runInProcess(() -> received.add("second"));
+        node.runInCurrentProcess(() -> received.add("second"));
         simulation.runFor(1_000 * MILLI);
 
         assertThat(received).containsExactly("first", "second");

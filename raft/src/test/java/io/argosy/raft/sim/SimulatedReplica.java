@@ -53,7 +53,7 @@ public final class SimulatedReplica {
     private List<LogEntry> writtenEntries = new ArrayList<>();
 
     private long appliedIndex;
-    private long nextReadContext;
+    private long nextReadIndexRequestId;
 
     SimulatedReplica(
             SimulatedCluster cluster,
@@ -214,7 +214,7 @@ public final class SimulatedReplica {
 
     void requestReadIndex() {
         submitToCore(c -> {
-            long context = nextReadContext++;
+            long context = nextReadIndexRequestId++;
             cluster.invariants().onReadStarted(this, context);
             c.requestRead(context);
         });
@@ -280,7 +280,7 @@ public final class SimulatedReplica {
             return;
         }
         RaftOutput effects = running.takeEffects();
-        effects.persist().ifPresent(this::enqueue);
+        effects.persist().ifPresent(this::enqueuePersistRequest);
         for (OutboundMessage outbound : effects.immediateMessages()) {
             cluster.send(this, outbound);
         }
@@ -297,7 +297,7 @@ public final class SimulatedReplica {
         cluster.invariants().afterStep(this);
     }
 
-    private void enqueue(PersistRequest persist) {
+    private void enqueuePersistRequest(PersistRequest persist) {
         cluster.invariants().onPersisting(this, persist);
         persist.truncateFrom()
                 .ifPresent(index -> writtenEntries

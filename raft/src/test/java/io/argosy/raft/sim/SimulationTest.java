@@ -139,7 +139,7 @@ class SimulationTest {
         for (long seed = 1; seed <= 40; seed++) {
             SimulatedCluster cluster = runChaos(seed);
             memberships += cluster.committedMembershipCount();
-            transfers += cluster.transfersStarted();
+            transfers += cluster.leadershipTransfersStarted();
             removed += cluster.committedMembership().retiredIds().size();
             newVoters += (int) cluster.committedMembership().voters().stream()
                     .filter(voter -> cluster.membership().voter(voter.id()).isEmpty())

@@ -17,7 +17,7 @@ public final class Trace {
     private long sequence;
 
     /** @param detail its toString is only called when the trace is printed */
-    private record Line(long atNanos, long sequence, int node, String verb, Object detail) {}
+    private record Line(long atNanos, long sequence, int node, String eventType, Object detail) {}
 
     Trace(EventQueue events, int nodes) {
         this.events = events;
@@ -59,7 +59,7 @@ public final class Trace {
                     "%10.6f s  %-3s  %s%n",
                     line.atNanos / 1e9,
                     line.node < 0 ? "all" : "r" + (line.node + 1),
-                    (line.verb + " " + TraceFormatter.of(line.detail)).strip()));
+                    (line.eventType + " " + TraceFormatter.formatEvent(line.detail)).strip()));
         }
         return out.toString();
     }

@@ -24,7 +24,7 @@ final class TraceFormatter {
     private TraceFormatter() {}
 
     /** Anything that a trace may hold; what has no words of its own says itself what it is. */
-    static String of(Object event) {
+    static String formatEvent(Object event) {
         if (event instanceof RaftMessage message) {
             return formatMessage(message);
         } else if (event instanceof RoleChange change) {

@@ -109,7 +109,7 @@ class BackgroundFsyncFailureTest {
     }
 
     @Test
-    void recordingTheFailureKeepsAVoteThatIsBeingSaved() throws IOException {
+    void persistingAnFsyncFailureDoesNotOverwriteAConcurrentVote() throws IOException {
         DiskFailingDuringSave disk = new DiskFailingDuringSave();
         try (DiskReplicaStore store = populatedStore(disk)) {
             store.saveHardState(VOTED_STATE);

@@ -36,7 +36,7 @@ class CorruptionTest {
     private final List<LogEntry> entries = new ArrayList<>();
     private FaultyDisk disk = new FaultyDisk(random);
 
-    private DiskReplicaStore open(FaultyDisk from) throws IOException {
+    private DiskReplicaStore openStore(FaultyDisk from) throws IOException {
         return TestStores.open(from, DIRECTORY, CONFIG, random);
     }
 
@@ -72,7 +72,7 @@ class CorruptionTest {
 
     /** Entry 1 is the membership, the hard state is that of term 9. */
     private DiskReplicaStore joinGroup() throws IOException {
-        DiskReplicaStore store = open(disk);
+        DiskReplicaStore store = openStore(disk);
         Membership membership = joinSingleMemberGroup(store, UUID.randomUUID());
         entries.add(LogEntry.of(1, 0, EntryType.CONFIG, membership.encode()));
         store.saveHardState(new HardState(5, Optional.of(new ReplicaId(3))));
@@ -85,14 +85,14 @@ class CorruptionTest {
     }
 
     /** Opens, reads, appends and reopens. Returns whether corruption was found. */
-    private boolean checkOpens(FaultyDisk corrupted, String description) throws IOException {
-        DiskReplicaStore store = open(corrupted);
-        boolean damaged = check(store, description);
+    private boolean openAndDetectCorruption(FaultyDisk corrupted, String description) throws IOException {
+        DiskReplicaStore store = openStore(corrupted);
+        boolean damaged = verifyStoreAndDetectCorruption(store, description);
         long last = store.log().lastIndex();
         appendAndSync(store, List.of(LogEntry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
         store.close();
 
-        DiskReplicaStore reopened = open(corrupted);
+        DiskReplicaStore reopened = openStore(corrupted);
         assertThat(reopened.log().lastIndex()).as(description).isEqualTo(last + 1);
         assertThat(reopened.log().read(last + 1, 1).get(0).term())
                 .as(description)
@@ -101,12 +101,12 @@ class CorruptionTest {
             reopened.log().verify();
             assertThat(reopened.log().corruptRanges()).as(description).isNotEmpty();
         }
-        check(reopened, description);
+        verifyStoreAndDetectCorruption(reopened, description);
         reopened.close();
         return damaged;
     }
 
-    private boolean check(DiskReplicaStore store, String description) throws IOException {
+    private boolean verifyStoreAndDetectCorruption(DiskReplicaStore store, String description) throws IOException {
         RaftLog log = store.log();
         RestoredRaftState restored = store.restoredState(1);
         assertThat(restored.hardState()).as(description).isEqualTo(new HardState(9, Optional.of(new ReplicaId(1))));
@@ -131,7 +131,7 @@ class CorruptionTest {
     }
 
     private void shutDownCleanly() throws IOException {
-        try (DiskReplicaStore store = open(disk)) {
+        try (DiskReplicaStore store = openStore(disk)) {
             store.runMaintenance();
         }
     }
@@ -155,13 +155,13 @@ class CorruptionTest {
                     FaultyDisk corrupted = disk.copy();
                     corrupted.flipBits(file, at, 1 << random.nextInt(8));
                     if (name.equals(StoreIdentity.FILE_NAME)) {
-                        assertThatThrownBy(() -> open(corrupted))
+                        assertThatThrownBy(() -> openStore(corrupted))
                                 .as(description)
                                 .isInstanceOf(CorruptStoreException.class);
                         continue;
                     }
                     opened++;
-                    damaged += checkOpens(corrupted, description) ? 1 : 0;
+                    damaged += openAndDetectCorruption(corrupted, description) ? 1 : 0;
                 }
             }
         }
@@ -200,10 +200,10 @@ class CorruptionTest {
                     FaultyDisk corrupted = disk.copy();
                     corrupted.flipBits(file, at, 1 << bit);
                     if (name.equals(StoreIdentity.FILE_NAME)) {
-                        assertThatThrownBy(() -> open(corrupted))
+                        assertThatThrownBy(() -> openStore(corrupted))
                                 .as(description)
                                 .isInstanceOf(CorruptStoreException.class);
-                    } else if (checkOpens(corrupted, description)) {
+                    } else if (openAndDetectCorruption(corrupted, description)) {
                         damaged++;
                     }
                 }
@@ -236,14 +236,14 @@ class CorruptionTest {
                         int wanted = fill == 0 ? 0 : random.nextInt();
                         corrupted.flipBits(file, i, bytes[i] ^ wanted);
                     }
-                    checkOpens(corrupted, name + " sector at " + sector);
+                    openAndDetectCorruption(corrupted, name + " sector at " + sector);
                 }
             }
         }
     }
 
     @Test
-    void truncatedOrLostSegmentKeepsTheLogLength() throws IOException {
+    void lastLogIndexSurvivesATruncatedOrMissingSegmentFile() throws IOException {
         shutDownCleanly();
         for (String name : segmentFiles(disk)) {
             Path file = DIRECTORY.resolve(name);
@@ -251,19 +251,19 @@ class CorruptionTest {
             for (int cut = 0; cut < size - 600; cut += 97) {
                 FaultyDisk corrupted = disk.copy();
                 corrupted.truncateFile(file, cut);
-                assertThat(checkOpens(corrupted, name + " cut at " + cut))
+                assertThat(openAndDetectCorruption(corrupted, name + " cut at " + cut))
                         .as(name + " cut at " + cut)
                         .isTrue();
             }
             FaultyDisk corrupted = disk.copy();
             corrupted.loseFile(file);
-            assertThat(checkOpens(corrupted, name + " lost")).isTrue();
+            assertThat(openAndDetectCorruption(corrupted, name + " lost")).isTrue();
         }
     }
 
     @Test
     void storeOpensAfterATornLastWrite() throws IOException {
-        DiskReplicaStore store = open(disk);
+        DiskReplicaStore store = openStore(disk);
         store.runMaintenance();
         long synced = store.log().lastIndex();
         append(store, 3, 400);
@@ -273,7 +273,7 @@ class CorruptionTest {
         for (int cut = size; cut > size - 1536; cut--) {
             FaultyDisk corrupted = disk.copy();
             corrupted.truncateFile(file, cut);
-            DiskReplicaStore cutStore = open(corrupted);
+            DiskReplicaStore cutStore = openStore(corrupted);
             assertThat(cutStore.log().corruptRanges()).isEmpty();
             assertThat(cutStore.log().lastIndex()).isIn(synced, synced + 3);
             cutStore.close();
@@ -286,7 +286,7 @@ class CorruptionTest {
             if (name.endsWith(".index") || name.equals(DurableLogEndMark.FILE_NAME)) {
                 FaultyDisk corrupted = disk.copy();
                 corrupted.loseFile(DIRECTORY.resolve(name));
-                assertThat(checkOpens(corrupted, name)).isFalse();
+                assertThat(openAndDetectCorruption(corrupted, name)).isFalse();
             }
         }
     }
@@ -296,29 +296,29 @@ class CorruptionTest {
     void storeDoesNotOpenWithoutHardStateOrIdentity() throws IOException {
         FaultyDisk noVote = disk.copy();
         noVote.loseFile(DIRECTORY.resolve(HardStateFile.FILE_NAME));
-        assertThatThrownBy(() -> open(noVote))
+        assertThatThrownBy(() -> openStore(noVote))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("lost the record of its vote");
 
         FaultyDisk bothSlots = disk.copy();
         bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.FILE_NAME), 20, 1);
-        open(bothSlots).close();
+        openStore(bothSlots).close();
         bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.FILE_NAME), 20, 1);
         bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.FILE_NAME), TwoSlotFile.SLOT_BYTES + 20, 1);
-        assertThatThrownBy(() -> open(bothSlots))
+        assertThatThrownBy(() -> openStore(bothSlots))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("both copies");
 
         FaultyDisk noName = disk.copy();
         noName.loseFile(DIRECTORY.resolve(StoreIdentity.FILE_NAME));
-        assertThatThrownBy(() -> open(noName))
+        assertThatThrownBy(() -> openStore(noName))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("identity");
     }
 
     @Test
     void verifyFindsCorruptionInAnUnreadSealedSegment() throws IOException {
-        DiskReplicaStore store = open(disk);
+        DiskReplicaStore store = openStore(disk);
         String sealed = segmentFiles(disk).get(0);
         disk.flipBits(DIRECTORY.resolve(sealed), SegmentHeader.BYTES + 2000, 1);
         assertThat(store.log().corruptRanges()).isEmpty();
@@ -329,7 +329,7 @@ class CorruptionTest {
                 .singleElement()
                 .satisfies(d -> assertThat(d.file()).isEqualTo(sealed));
         store.close();
-        DiskReplicaStore reopened = open(disk);
+        DiskReplicaStore reopened = openStore(disk);
         assertThat(reopened.restoredState(0).electable()).isFalse();
         reopened.close();
     }
@@ -337,15 +337,15 @@ class CorruptionTest {
     /** The known terms of corrupt entries do not apply to the entries that replace them. */
     @Test
     @Tag("R20")
-    void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() throws IOException {
-        DiskReplicaStore store = open(disk);
+    void truncationDiscardsTheRecordedTermsOfCorruptEntries() throws IOException {
+        DiskReplicaStore store = openStore(disk);
         Path file = DIRECTORY.resolve(segmentFiles(disk).get(segmentFiles(disk).size() - 1));
         long index = store.log().lastIndex() + 1;
         int before = appendSingleEntry(store, file, index, 40);
         disk.flipBits(file, before + SegmentRecordHeader.HEADER_BYTES + LogEntry.HEADER_BYTES, 1);
         store.log().verify();
         assertThat(store.log().corruptRanges()).isNotEmpty();
-        assertThat(store.log().termKnown(index)).isTrue();
+        assertThat(store.log().isTermKnown(index)).isTrue();
 
         store.log().truncateFrom(index);
         int replaced = appendSingleEntry(store, file, index, 41);
@@ -358,12 +358,12 @@ class CorruptionTest {
         assertThat(store.log().corruptRanges())
                 .singleElement()
                 .satisfies(d -> assertThat(d.fromIndex()).isEqualTo(index));
-        assertThat(store.log().termKnown(index)).isFalse();
+        assertThat(store.log().isTermKnown(index)).isFalse();
         FaultyDisk later = disk.copy();
         store.close();
-        DiskReplicaStore reopened = open(later);
+        DiskReplicaStore reopened = openStore(later);
         assertThat(reopened.log().corruptRanges()).isNotEmpty();
-        assertThat(reopened.log().termKnown(index)).isFalse();
+        assertThat(reopened.log().isTermKnown(index)).isFalse();
         reopened.close();
     }
 
@@ -376,7 +376,7 @@ class CorruptionTest {
 
     @Test
     void missingAppliedEntriesCountAsCorrupt() throws IOException {
-        DiskReplicaStore store = open(disk);
+        DiskReplicaStore store = openStore(disk);
         long last = store.log().lastIndex();
 
         RestoredRaftState restored = store.restoredState(last + 5);
@@ -385,7 +385,7 @@ class CorruptionTest {
         assertThat(restored.electable()).isFalse();
         assertThatThrownBy(() -> store.log().read(last + 2, 1)).isInstanceOf(CorruptEntryException.class);
         store.close();
-        DiskReplicaStore reopened = open(disk);
+        DiskReplicaStore reopened = openStore(disk);
         assertThat(reopened.log().lastIndex()).isEqualTo(last + 5);
         assertThat(reopened.log().corruptRanges()).isNotEmpty();
         reopened.close();
@@ -393,7 +393,7 @@ class CorruptionTest {
 
     @Test
     void membershipWithACorruptEntrySurvivesARestart() throws IOException {
-        DiskReplicaStore store = open(disk);
+        DiskReplicaStore store = openStore(disk);
         Membership founding = store.membership().orElseThrow();
         Membership later = new Membership(
                 founding.groupUuid(),
@@ -416,7 +416,7 @@ class CorruptionTest {
             corruptRecords(DIRECTORY.resolve(sealed));
         }
 
-        DiskReplicaStore reopened = open(disk);
+        DiskReplicaStore reopened = openStore(disk);
 
         assertThat(reopened.log().corruptRanges()).isNotEmpty();
         assertThat(reopened.membership()).contains(later);
@@ -429,7 +429,7 @@ class CorruptionTest {
     @Test
     void initialMembershipSurvivesCorruptionOfTheOnlySegment() throws IOException {
         disk = new FaultyDisk(random);
-        DiskReplicaStore store = open(disk);
+        DiskReplicaStore store = openStore(disk);
         byte[] recordedBefore = disk.content(DIRECTORY.resolve(MembershipFile.FILE_NAME));
         Membership founding = joinSingleMemberGroup(store, UUID.randomUUID());
         append(store, 1, 300);
@@ -445,7 +445,7 @@ class CorruptionTest {
                 SegmentHeader.BYTES + SegmentRecordHeader.HEADER_BYTES + LogEntry.HEADER_BYTES,
                 1);
 
-        DiskReplicaStore reopened = open(disk);
+        DiskReplicaStore reopened = openStore(disk);
 
         assertThat(reopened.log().corruptRanges())
                 .singleElement()

@@ -432,7 +432,7 @@ class CrashTest {
 
     /** Guards the disk: a store that never forces must lose data, else these tests prove nothing. */
     @Test
-    void diskLosesUnsyncedWrites() throws IOException {
+    void simulatedDiskLosesUnsyncedWritesInACrash() throws IOException {
         int lost = 0;
         for (int seed = 0; seed < 200; seed++) {
             FaultyDisk disk = new FaultyDisk(new Random(seed));

@@ -22,19 +22,19 @@ class DirectIoFileReaderTest {
     private final byte[] content = new byte[(1 << 20) + 123];
     private final Random random = new Random(1);
     private boolean inPageCache;
-    private DirectIoFileReader reads;
+    private DirectIoFileReader reader;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         random.nextBytes(content);
         Path file = Files.write(directory.resolve("file"), content);
-        reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> inPageCache);
-        assumeTrue(reads.shouldBypassCache(0, 1), "the file system reads through the page cache only");
+        reader = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> inPageCache);
+        assumeTrue(reader.shouldBypassCache(0, 1), "the file system reads through the page cache only");
     }
 
     @AfterEach
     void close() throws IOException {
-        reads.close();
+        reader.close();
     }
 
     @Test
@@ -45,40 +45,40 @@ class DirectIoFileReaderTest {
             ByteBuffer target = ByteBuffer.allocate(bytes);
 
             int available = Math.min(bytes, content.length - from);
-            assertThat(reads.readFully(target, from)).isEqualTo(available);
+            assertThat(reader.readFully(target, from)).isEqualTo(available);
             assertThat(Arrays.mismatch(target.array(), 0, available, content, from, from + available))
                     .as("first wrong byte from %s on", from)
                     .isNegative();
         }
-        assertThat(reads.read(ByteBuffer.allocate(1), content.length)).isNegative();
-        assertThat(reads.read(ByteBuffer.allocate(1), 10L * content.length)).isNegative();
+        assertThat(reader.read(ByteBuffer.allocate(1), content.length)).isNegative();
+        assertThat(reader.read(ByteBuffer.allocate(1), 10L * content.length)).isNegative();
     }
 
     @Test
-    void cachedDataIsReadFromMemoryUntilItMayHaveBeenEvicted() throws IOException {
+    void pageCacheResidencyIsRecheckedAfterAWholeRegionIsRead() throws IOException {
         long part = 7 * DirectIoFileReader.REGION_BYTES;
         inPageCache = true;
-        assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
+        assertThat(reader.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
         inPageCache = false;
         for (long at = CHUNK_BYTES; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {
-            assertThat(reads.shouldBypassCache(part + at, CHUNK_BYTES)).isFalse();
+            assertThat(reader.shouldBypassCache(part + at, CHUNK_BYTES)).isFalse();
         }
 
-        assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isTrue();
+        assertThat(reader.shouldBypassCache(part, CHUNK_BYTES)).isTrue();
     }
 
     @Test
     void secondReaderLoadsDataIntoThePageCache() throws IOException {
         long part = 7 * DirectIoFileReader.REGION_BYTES;
         for (long at = 0; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {
-            assertThat(reads.shouldBypassCache(part + at, CHUNK_BYTES)).isTrue();
+            assertThat(reader.shouldBypassCache(part + at, CHUNK_BYTES)).isTrue();
         }
         for (long again = 0; again < DirectIoFileReader.REGION_BYTES / 2; again += CHUNK_BYTES) {
-            reads.shouldBypassCache(part, CHUNK_BYTES);
+            reader.shouldBypassCache(part, CHUNK_BYTES);
         }
 
-        assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
-        assertThat(reads.shouldBypassCache(part + DirectIoFileReader.REGION_BYTES, CHUNK_BYTES))
+        assertThat(reader.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
+        assertThat(reader.shouldBypassCache(part + DirectIoFileReader.REGION_BYTES, CHUNK_BYTES))
                 .isTrue();
     }
 }

@@ -30,11 +30,11 @@ class DirectWritesTest {
     private Path directory;
 
     private final AtomicLong nowNanos = new AtomicLong();
-    private final HighWriteRateDetector rate = new HighWriteRateDetector(nowNanos::get);
+    private final HighWriteRateDetector writeRateDetector = new HighWriteRateDetector(nowNanos::get);
     private final List<DirectIoWriteChannel> openedChannels = new ArrayList<>();
 
     private FileSystemDisk disk(DirectIoWriteChannel.Opener opener) {
-        return new FileSystemDisk(DiskFullDetector.ofThisSystem(), rate, file -> {
+        return new FileSystemDisk(DiskFullDetector.ofThisSystem(), writeRateDetector, file -> {
             DirectIoWriteChannel channel = opener.open(file);
             openedChannels.add(channel);
             return channel;
@@ -115,7 +115,7 @@ class DirectWritesTest {
 
     /** The sizes make the staging buffer grow, overflow in the middle of an append, and shrink again. */
     private void appendAndReadBack(Disk disk) throws IOException {
-        rate.recordAndCheckRate(HighWriteRateDetector.THRESHOLD_BYTES);
+        writeRateDetector.recordAndCheckRate(HighWriteRateDetector.THRESHOLD_BYTES);
         Random random = new Random(1);
         Path data = directory.resolve("store");
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(16 << 20);

@@ -68,7 +68,7 @@ class FaultTest {
             DiskReplicaStore store = openAndJoin(16 << 10);
             long acknowledged = 1;
             boolean failed = false;
-            disk.failAt(n);
+            disk.failNthOperation(n);
             for (int i = 0; i < 12; i++) {
                 try {
                     long next = store.log().lastIndex() + 1;
@@ -109,7 +109,7 @@ class FaultTest {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = openAndJoin(16 << 10);
             HardState vote = new HardState(1, Optional.of(new ReplicaId(2)));
-            disk.failAt(n);
+            disk.failNthOperation(n);
 
             assertThatThrownBy(() -> store.saveHardState(vote)).isInstanceOf(IOException.class);
 
@@ -362,7 +362,7 @@ class FaultTest {
         for (int failing = 1; failing <= 4; failing++) {
             disk = new FaultyDisk(new java.util.SplittableRandom(failing));
             DiskReplicaStore store = openAndJoin(64 << 10);
-            disk.failAt(failing);
+            disk.failNthOperation(failing);
             try {
                 store.saveHardState(new HardState(3, Optional.empty()));
                 appendAndSync(store, entries(2, 3, 3, 100));

@@ -60,11 +60,11 @@ public final class FaultyDisk implements Disk {
         int durableLength;
         final BitSet dirtySectors = new BitSet();
         /** The dirty sectors that were written directly. */
-        final BitSet directSectors = new BitSet();
+        final BitSet dirtyDirectIoSectors = new BitSet();
         /** Sectors that fail when they are read. */
         final BitSet unreadableSectors = new BitSet();
         /** Dirty sectors that the disk will put elsewhere: sector to sector. */
-        final Map<Integer, Integer> misdirectTargets = new TreeMap<>();
+        final Map<Integer, Integer> misdirectedWriteTargetBySector = new TreeMap<>();
 
         boolean sizeDirty;
 
@@ -80,7 +80,7 @@ public final class FaultyDisk implements Disk {
             }
             for (int s = dirtySectors.nextSetBit(0); s >= 0; s = dirtySectors.nextSetBit(s + 1)) {
                 int from = s * SECTOR_BYTES;
-                if (misdirectTargets.isEmpty()) {
+                if (misdirectedWriteTargetBySector.isEmpty()) {
                     s = dirtySectors.nextClearBit(s);
                     int to = Math.min(s * SECTOR_BYTES, length);
                     System.arraycopy(bytes, from, durableBytes, from, Math.max(0, to - from));
@@ -89,7 +89,7 @@ public final class FaultyDisk implements Disk {
                 }
             }
             // A misdirected write may lie anywhere after the end.
-            int used = misdirectTargets.isEmpty() ? durableLength : durableBytes.length;
+            int used = misdirectedWriteTargetBySector.isEmpty() ? durableLength : durableBytes.length;
             if (length < used) {
                 Arrays.fill(durableBytes, length, used, (byte) 0);
             }
@@ -99,7 +99,7 @@ public final class FaultyDisk implements Disk {
 
         private void forceSector(int sector, int from) {
             int to = Math.min(from + SECTOR_BYTES, length);
-            int target = misdirectTargets.getOrDefault(sector, sector) * SECTOR_BYTES;
+            int target = misdirectedWriteTargetBySector.getOrDefault(sector, sector) * SECTOR_BYTES;
             if (to > from && target >= 0 && target + to - from <= durableBytes.length) {
                 System.arraycopy(bytes, from, durableBytes, target, to - from);
             }
@@ -107,8 +107,8 @@ public final class FaultyDisk implements Disk {
 
         void markClean() {
             dirtySectors.clear();
-            directSectors.clear();
-            misdirectTargets.clear();
+            dirtyDirectIoSectors.clear();
+            misdirectedWriteTargetBySector.clear();
             sizeDirty = false;
         }
     }
@@ -118,7 +118,7 @@ public final class FaultyDisk implements Disk {
 
     private final Map<Path, Inode> inodesByPath = new TreeMap<>();
     private final Map<Path, Inode> durableInodesByPath = new TreeMap<>();
-    private final Map<Path, List<NameChange>> pendingNameChanges = new TreeMap<>();
+    private final Map<Path, List<NameChange>> unsyncedDirectoryChanges = new TreeMap<>();
     private final Set<Path> locks = new HashSet<>();
     private final RandomGenerator random;
 
@@ -159,7 +159,7 @@ public final class FaultyDisk implements Disk {
     }
 
     /** The n-th operation from now on, counted from 1, fails with an I/O error. */
-    public synchronized void failAt(long n) {
+    public synchronized void failNthOperation(long n) {
         failAtOperation = operationCount + n;
     }
 
@@ -292,7 +292,7 @@ public final class FaultyDisk implements Disk {
     public synchronized FaultyDisk crash() {
         powerLost = true;
         Map<Path, Inode> survivors = new TreeMap<>(durableInodesByPath);
-        for (List<NameChange> changes : pendingNameChanges.values()) {
+        for (List<NameChange> changes : unsyncedDirectoryChanges.values()) {
             for (NameChange change : changes) {
                 if (random.nextBoolean()) {
                     change.changes().forEach((path, inode) -> {
@@ -322,14 +322,14 @@ public final class FaultyDisk implements Disk {
         result.length = inode.sizeDirty && random.nextBoolean() ? inode.durableLength : inode.length;
         result.bytes = Arrays.copyOf(inode.durableBytes, Math.max(inode.bytes.length, inode.durableBytes.length));
         int bufferedShare = randomSurvivalPercent();
-        int directShare = inode.directSectors.isEmpty() ? 0 : randomSurvivalPercent();
+        int directShare = inode.dirtyDirectIoSectors.isEmpty() ? 0 : randomSurvivalPercent();
         for (int s = inode.dirtySectors.nextSetBit(0); s >= 0; s = inode.dirtySectors.nextSetBit(s + 1)) {
             int from = s * SECTOR_BYTES;
             int to = Math.min(from + SECTOR_BYTES, inode.length);
             if (to <= from) {
                 continue;
             }
-            int newShare = inode.directSectors.get(s) ? directShare : bufferedShare;
+            int newShare = inode.dirtyDirectIoSectors.get(s) ? directShare : bufferedShare;
             if (newShare == 50 && random.nextInt(8) == 0) {
                 for (int i = from; i < to; i++) {
                     result.bytes[i] = (byte) random.nextInt();
@@ -423,13 +423,13 @@ public final class FaultyDisk implements Disk {
         beforeOperation(Operation.CREATE);
         synchronized (this) {
             Inode inode = new Inode();
-            applyNameChange(file, Map.of(file, Optional.of(inode)));
+            applyDirectoryChange(file, Map.of(file, Optional.of(inode)));
             afterOperation();
             return new OpenFile(inode);
         }
     }
 
-    private void applyNameChange(Path file, Map<Path, Optional<Inode>> changes) {
+    private void applyDirectoryChange(Path file, Map<Path, Optional<Inode>> changes) {
         changes.forEach((path, inode) -> {
             if (inode.isPresent()) {
                 inodesByPath.put(path, inode.get());
@@ -437,7 +437,7 @@ public final class FaultyDisk implements Disk {
                 inodesByPath.remove(path);
             }
         });
-        pendingNameChanges
+        unsyncedDirectoryChanges
                 .computeIfAbsent(file.getParent(), p -> new ArrayList<>())
                 .add(new NameChange(changes));
     }
@@ -450,7 +450,7 @@ public final class FaultyDisk implements Disk {
             if (inode == null) {
                 throw new NoSuchFileException(from.toString());
             }
-            applyNameChange(to, Map.of(from, Optional.empty(), to, Optional.of(inode)));
+            applyDirectoryChange(to, Map.of(from, Optional.empty(), to, Optional.of(inode)));
             afterOperation();
         }
     }
@@ -460,7 +460,7 @@ public final class FaultyDisk implements Disk {
         beforeOperation(Operation.DELETE);
         synchronized (this) {
             if (inodesByPath.containsKey(file)) {
-                applyNameChange(file, Map.of(file, Optional.empty()));
+                applyDirectoryChange(file, Map.of(file, Optional.empty()));
             }
             afterOperation();
         }
@@ -473,7 +473,7 @@ public final class FaultyDisk implements Disk {
             if (losesPowerNow() && random.nextBoolean()) {
                 afterOperation();
             }
-            pendingNameChanges
+            unsyncedDirectoryChanges
                     .getOrDefault(directory, List.of())
                     .forEach(change -> change.changes().forEach((path, inode) -> {
                         if (inode.isPresent()) {
@@ -482,7 +482,7 @@ public final class FaultyDisk implements Disk {
                             durableInodesByPath.remove(path);
                         }
                     }));
-            pendingNameChanges.remove(directory);
+            unsyncedDirectoryChanges.remove(directory);
             afterOperation();
         }
     }
@@ -574,7 +574,7 @@ public final class FaultyDisk implements Disk {
                         // In pieces, as a full disk takes some of it.
                         int piece = Math.min(sources[i].remaining(), SECTOR_BYTES);
                         requireSpaceUpTo(at + piece);
-                        put(sources[i], (int) at, piece);
+                        writeBuffered(sources[i], (int) at, piece);
                         at += piece;
                     }
                 }
@@ -627,24 +627,24 @@ public final class FaultyDisk implements Disk {
                         blocks.position(blocks.position() + blockBytes);
                     } else {
                         requireSpaceUpTo(at + blockBytes);
-                        put(blocks, at, blockBytes);
-                        inode.directSectors.set(at / SECTOR_BYTES, (at + blockBytes) / SECTOR_BYTES);
+                        writeBuffered(blocks, at, blockBytes);
+                        inode.dirtyDirectIoSectors.set(at / SECTOR_BYTES, (at + blockBytes) / SECTOR_BYTES);
                     }
                 }
             }
         }
 
-        private void put(ByteBuffer source, int at, int bytes) {
-            inode.directSectors.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
+        private void writeBuffered(ByteBuffer source, int at, int bytes) {
+            inode.dirtyDirectIoSectors.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             inode.ensureCapacity(at + bytes);
             source.get(inode.bytes, at, bytes);
             inode.dirtySectors.set(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             inode.unreadableSectors.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             for (int sector = at / SECTOR_BYTES; sector <= (at + bytes - 1) / SECTOR_BYTES; sector++) {
                 if (misdirectsCurrentWrite) {
-                    inode.misdirectTargets.put(sector, sector + misdirectDistanceSectors);
+                    inode.misdirectedWriteTargetBySector.put(sector, sector + misdirectDistanceSectors);
                 } else {
-                    inode.misdirectTargets.remove(sector);
+                    inode.misdirectedWriteTargetBySector.remove(sector);
                 }
             }
             if (at + bytes > inode.length) {

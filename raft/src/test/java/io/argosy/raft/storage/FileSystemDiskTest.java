@@ -56,7 +56,7 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void readOnceReturnsSameDataAndBypassesThePageCache(@TempDir Path directory) throws IOException {
+    void oneTimeReadReturnsTheFileContentWithoutFillingThePageCache(@TempDir Path directory) throws IOException {
         Path path = uncachedFile(directory);
         try (DiskFile file = new FileSystemDisk().open(path, false);
                 ReopeningReadChannel channel = new ReopeningReadChannel(path, StandardOpenOption.READ)) {

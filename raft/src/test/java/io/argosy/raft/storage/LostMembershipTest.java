@@ -69,7 +69,7 @@ class LostMembershipTest {
     private static long rollSegment(DiskReplicaStore store) throws IOException {
         do {
             appendCommands(store, 1);
-        } while (store.log().segmentStart(store.log().lastIndex())
+        } while (store.log().firstIndexOfSegmentContaining(store.log().lastIndex())
                 != store.log().lastIndex());
         return store.log().lastIndex();
     }
@@ -98,7 +98,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void membershipOfALostEntryIsInEffect() throws IOException {
+    void membershipSurvivesTheLossOfItsLogEntry() throws IOException {
         appendAndLoseMembership(secondMembership);
         for (int start = 0; start < 3; start++) {
             try (DiskReplicaStore store = open()) {
@@ -143,7 +143,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void truncatingTheNewerOfTwoMembershipsInALostSegmentRestoresTheOlder() throws IOException {
+    void previousMembershipStaysInEffectAfterTruncationAndSegmentCorruption() throws IOException {
         long file;
         long later;
         try (DiskReplicaStore store = open()) {
@@ -159,7 +159,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void truncatedMembershipIsNotInEffectWhenTheEntryThatReplacedItIsLost() throws IOException {
+    void truncatedMembershipDoesNotReturnAfterSegmentCorruption() throws IOException {
         long file;
         try (DiskReplicaStore store = open()) {
             file = rollSegment(store);
@@ -177,7 +177,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void membershipThatNoLogContainsIsNotInEffect() throws IOException {
+    void truncatedMembershipDoesNotReturnAfterARestart() throws IOException {
         try (DiskReplicaStore store = open()) {
             store.log().truncateFrom(appendMembership(store, secondMembership));
         }
@@ -221,7 +221,7 @@ class LostMembershipTest {
 
     /** An entry that was never committed may come back as another one. */
     @Test
-    void repairedEntriesOverrideTheMembershipInTheFiles() throws IOException {
+    void repairedLogEntriesOverrideThePersistedMembership() throws IOException {
         long file = appendAndLoseMembership(secondMembership);
         try (DiskReplicaStore store = open()) {
             appendCommands(store, 1);
@@ -299,7 +299,7 @@ class LostMembershipTest {
 
     /** The header of a file names what was in force when the file was begun. */
     @Test
-    void segmentHeaderDoesNotRestoreAnUnrecordedLostMembership() throws IOException {
+    void lostMembershipKnownOnlyFromASegmentHeaderIsIgnored() throws IOException {
         byte[] recordedBefore = disk.content(FILE);
         long lost;
         try (DiskReplicaStore store = open()) {
@@ -333,8 +333,8 @@ class LostMembershipTest {
             disk.flipBits(file, SegmentHeader.BYTES + i, 255);
         }
         try (DiskReplicaStore store = open()) {
-            assertThat(store.log().termKnown(behind)).isFalse();
-            assertThat(store.log().termKnown(behind + 1)).isTrue();
+            assertThat(store.log().isTermKnown(behind)).isFalse();
+            assertThat(store.log().isTermKnown(behind + 1)).isTrue();
             try (ReplacementSegment patch = store.beginReplacementSegment(new IndexRange(lost, behind - 1), 1)) {
                 while (!patch.isComplete()) {
                     patch.add(List.of(

@@ -71,7 +71,7 @@ class PatchCrashTest {
     /** Repairs like {@code MissingLogFetcher}, but from {@link #entries} instead of peers. */
     private void repair(DiskReplicaStore store) throws IOException {
         while (!store.log().corruptRanges().isEmpty()
-                || !store.log().degradedFiles().isEmpty()) {
+                || !store.log().filesWithCorruptMetadata().isEmpty()) {
             if (store.log().rangesToRepair().isEmpty()) {
                 store.rollIfCorrupt();
             }
@@ -128,7 +128,7 @@ class PatchCrashTest {
             DiskReplicaStore store = open(corruptDisk);
             readAll(store);
             assertThat(store.log().corruptRanges().isEmpty()
-                            && store.log().degradedFiles().isEmpty())
+                            && store.log().filesWithCorruptMetadata().isEmpty())
                     .as(where)
                     .isFalse();
             corruptDisk.losePowerAt(failAt);
@@ -151,8 +151,8 @@ class PatchCrashTest {
             DiskReplicaStore reopened = open(after);
             readAll(reopened);
             int damaged = verifyEntries(reopened, 1, where);
-            sawOld |= damaged > 0 || !reopened.log().degradedFiles().isEmpty();
-            sawNew |= damaged == 0 && reopened.log().degradedFiles().isEmpty();
+            sawOld |= damaged > 0 || !reopened.log().filesWithCorruptMetadata().isEmpty();
+            sawNew |= damaged == 0 && reopened.log().filesWithCorruptMetadata().isEmpty();
             if (finished) {
                 assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
             }

@@ -150,7 +150,7 @@ class ScatteredReadTest {
             damaged++;
         }
         int place = damaged;
-        forEachCopy(damaged, (file, at) -> {
+        forEachStoredCopyOfEntry(damaged, (file, at) -> {
             disk.makeUnreadable(file, at + 5_000, 1);
             // One of the two copies of the header.
             disk.makeUnreadable(file, 0, 1);
@@ -177,12 +177,12 @@ class ScatteredReadTest {
     }
 
     @Test
-    void readStopsBeforeCorruptionAndReportsItIfItComesFirst() throws IOException {
+    void readStopsBeforeACorruptEntryAndThrowsIfTheFirstEntryIsCorrupt() throws IOException {
         int damaged = payloads.size() - 40;
         while (payloads.get(damaged - 1).length < 500) {
             damaged++;
         }
-        forEachCopy(damaged, (file, at) -> disk.flipBits(file, at + 100, 1));
+        forEachStoredCopyOfEntry(damaged, (file, at) -> disk.flipBits(file, at + 100, 1));
         long[] indexes = {damaged - 2, damaged - 1, damaged, damaged + 1};
         ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
 
@@ -213,7 +213,7 @@ class ScatteredReadTest {
                 .toArray();
     }
 
-    private void forEachCopy(int index, ObjIntConsumer<Path> fault) throws IOException {
+    private void forEachStoredCopyOfEntry(int index, ObjIntConsumer<Path> fault) throws IOException {
         for (String name : disk.list(DIRECTORY)) {
             int at = indexOf(disk.content(DIRECTORY.resolve(name)), payloads.get(index - 1));
             if (at >= 0) {

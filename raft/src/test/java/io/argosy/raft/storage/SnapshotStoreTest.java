@@ -78,18 +78,18 @@ class SnapshotStoreTest {
         }
     }
 
-    private IncomingSnapshot receive(DiskReplicaStore store) throws IOException {
+    private IncomingSnapshot receiveSnapshot(DiskReplicaStore store) throws IOException {
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
         for (Optional<FileChunk> part = incoming.nextChunk(CHUNK_BYTES);
                 part.isPresent();
                 part = incoming.nextChunk(CHUNK_BYTES)) {
-            ByteBuffer bytes = bytes(part.get());
+            ByteBuffer bytes = chunkContent(part.get());
             assertThat(incoming.write(part.get(), bytes, LogEntry.crcOf(bytes))).isTrue();
         }
         return incoming;
     }
 
-    private ByteBuffer bytes(FileChunk part) {
+    private ByteBuffer chunkContent(FileChunk part) {
         return ByteBuffer.wrap(contents.get(part.fileIndex()), (int) part.offset(), part.bytes());
     }
 
@@ -116,7 +116,7 @@ class SnapshotStoreTest {
             disk.losePowerAt(failAt);
             boolean discarded = false;
             try {
-                IncomingSnapshot incoming = receive(store);
+                IncomingSnapshot incoming = receiveSnapshot(store);
                 assertThat(incoming.verify()).isTrue();
                 incoming.publish(false);
                 store.resetLog(manifest);
@@ -180,14 +180,14 @@ class SnapshotStoreTest {
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
         FileChunk first = incoming.nextChunk(CHUNK_BYTES).orElseThrow();
-        assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
+        assertThat(incoming.write(first, chunkContent(first), LogEntry.crcOf(chunkContent(first))))
                 .isTrue();
 
         FileChunk second = incoming.nextChunk(CHUNK_BYTES).orElseThrow();
 
         assertThat(second).isEqualTo(new FileChunk(0, CHUNK_BYTES, CHUNK_BYTES));
         // A duplicate or misplaced chunk is not written.
-        assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
+        assertThat(incoming.write(first, chunkContent(first), LogEntry.crcOf(chunkContent(first))))
                 .isFalse();
         assertThat(incoming.nextChunk(CHUNK_BYTES)).contains(second);
         assertThat(incoming.receivedBytes()).isEqualTo(CHUNK_BYTES);
@@ -200,15 +200,15 @@ class SnapshotStoreTest {
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
         FileChunk part = incoming.nextChunk(100).orElseThrow();
-        int crc = LogEntry.crcOf(bytes(part));
+        int crc = LogEntry.crcOf(chunkContent(part));
         for (int bit = 0; bit < part.bytes() * 8; bit++) {
             byte[] flipped = new byte[part.bytes()];
-            bytes(part).get(flipped);
+            chunkContent(part).get(flipped);
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
 
             assertThat(incoming.write(part, ByteBuffer.wrap(flipped), crc)).isFalse();
         }
-        assertThat(incoming.write(part, bytes(part), crc)).isTrue();
+        assertThat(incoming.write(part, chunkContent(part), crc)).isTrue();
     }
 
     @Test
@@ -216,7 +216,7 @@ class SnapshotStoreTest {
     void fileCorruptedBeforePublicationIsDetected() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
-        IncomingSnapshot incoming = receive(store);
+        IncomingSnapshot incoming = receiveSnapshot(store);
         assertThat(incoming.verify()).isTrue();
 
         disk.flipBits(store.snapshotDirectory().resolve("000003.sst"), 1234, 4);
@@ -229,7 +229,7 @@ class SnapshotStoreTest {
     void corruptOrIncompleteSnapshotIsRejectedWithRecoveryAdvice() throws IOException {
         FaultyDisk whole = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(whole);
-        receive(store).publish(false);
+        receiveSnapshot(store).publish(false);
         store.close();
         open(whole.copy()).close();
         List<Path> files = new ArrayList<>(List.of(DIRECTORY.resolve(IncomingSnapshot.MANIFEST)));
@@ -299,7 +299,7 @@ class SnapshotStoreTest {
 
         assertThat(offered.manifest().index()).isEqualTo(55);
         assertThat(offered.manifest().term()).isEqualTo(1);
-        assertThat(offered.manifest().config().orElseThrow().index()).isEqualTo(1);
+        assertThat(offered.manifest().membership().orElseThrow().index()).isEqualTo(1);
         assertThat(offered.manifest().files()).isEqualTo(manifest.files());
         assertThat(offered.read(3, 700, 1400)).isEqualTo(ByteBuffer.wrap(contents.get(3), 700, 1400));
         assertThatThrownBy(() -> offered.read(3, 700, 1401)).isInstanceOf(IllegalArgumentException.class);
@@ -319,16 +319,17 @@ class SnapshotStoreTest {
         append(store, 62, 70, 1);
         appendAndSync(store, List.of(LogEntry.of(71, 1, EntryType.CONFIG, third.encode())));
 
-        assertThat(offeredMembership(store, 60)).isEqualTo(new IndexedMembership(1, membership(store.storeUuid())));
-        assertThat(offeredMembership(store, 61)).isEqualTo(new IndexedMembership(61, second));
-        assertThat(offeredMembership(store, 70)).isEqualTo(new IndexedMembership(61, second));
-        assertThat(offeredMembership(store, 71)).isEqualTo(new IndexedMembership(71, third));
+        assertThat(outgoingSnapshotMembership(store, 60))
+                .isEqualTo(new IndexedMembership(1, membership(store.storeUuid())));
+        assertThat(outgoingSnapshotMembership(store, 61)).isEqualTo(new IndexedMembership(61, second));
+        assertThat(outgoingSnapshotMembership(store, 70)).isEqualTo(new IndexedMembership(61, second));
+        assertThat(outgoingSnapshotMembership(store, 71)).isEqualTo(new IndexedMembership(71, third));
     }
 
-    private static IndexedMembership offeredMembership(DiskReplicaStore store, long index) throws IOException {
+    private static IndexedMembership outgoingSnapshotMembership(DiskReplicaStore store, long index) throws IOException {
         store.checkpointDirectory();
         try (OutgoingSnapshot offered = store.prepareOutgoingSnapshot(index)) {
-            return offered.manifest().config().orElseThrow();
+            return offered.manifest().membership().orElseThrow();
         }
     }
 }

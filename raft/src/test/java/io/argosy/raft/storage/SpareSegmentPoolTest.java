@@ -186,7 +186,7 @@ class SpareSegmentPoolTest {
     }
 
     @Test
-    void sparesFromBeforeARestartAreReusedAndReleased() throws IOException {
+    void spareSegmentsSurviveARestartAndCanBeDeleted() throws IOException {
         openAndRecycleSegments().close();
         DiskReplicaStore store = open();
         assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).hasSize(1);

@@ -77,7 +77,7 @@ class UnsyncedStoreTest {
     @Test
     void failedFsyncMarksTheLogEndAsUnknownWithoutReboot() throws IOException {
         DiskReplicaStore store = populatedStore();
-        disk.failAt(1);
+        disk.failNthOperation(1);
         assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
         disk = disk.afterProcessCrash();
 

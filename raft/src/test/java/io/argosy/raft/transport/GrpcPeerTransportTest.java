@@ -147,12 +147,13 @@ class GrpcPeerTransportTest {
 
         await().until(() -> {
             transport.send(REPLICA_TWO, new RaftMessage.TimeoutNow(1));
-            return !secondListener.received.isEmpty();
+            return !secondListener.receivedMessages.isEmpty();
         });
         sampleMessages().forEach(message -> transport.send(REPLICA_TWO, message));
 
         await().until(() -> secondListener.messages().containsAll(sampleMessages()));
-        assertThat(secondListener.received).allMatch(from -> from.replica().equals(REPLICA_ONE));
+        assertThat(secondListener.receivedMessages)
+                .allMatch(from -> from.replica().equals(REPLICA_ONE));
         assertThat(sampleMessages().stream().map(RaftMessage::getClass).distinct())
                 .hasSize(RaftMessage.class.getPermittedSubclasses().length);
     }
@@ -180,7 +181,7 @@ class GrpcPeerTransportTest {
                 .containsExactly(copy.duplicateProcessRejectionReason().orElseThrow());
         await().until(() -> {
             two.send(REPLICA_ONE, new RaftMessage.TimeoutNow(1));
-            return !firstListener.received.isEmpty();
+            return !firstListener.receivedMessages.isEmpty();
         });
         two.close();
         awaitOpen(atCopy);
@@ -218,7 +219,7 @@ class GrpcPeerTransportTest {
             transport.send(REPLICA_TWO, new RaftMessage.AppendRequest(3, index - 1, 3, 0, 1, entries, false));
         }
 
-        await().until(() -> secondListener.received.size() == appends);
+        await().until(() -> secondListener.receivedMessages.size() == appends);
         for (int i = 0; i < appends; i++) {
             RaftMessage.AppendRequest append =
                     (RaftMessage.AppendRequest) secondListener.messages().get(i);
@@ -242,7 +243,7 @@ class GrpcPeerTransportTest {
             await().until(() -> {
                 transport.send(
                         REPLICA_TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
-                return !secondListener.received.isEmpty();
+                return !secondListener.receivedMessages.isEmpty();
             });
 
             assertThat(proxy.recordedByteCount()).isGreaterThan(text.length());
@@ -281,13 +282,13 @@ class GrpcPeerTransportTest {
                 .hasMessageContaining("UNAUTHENTICATED");
         assertThat(firstListener.sessions).isEmpty();
         assertThat(secondListener.sessions).isEmpty();
-        assertThat(firstListener.adoptedMemberships).isEmpty();
+        assertThat(firstListener.joinedMemberships).isEmpty();
         await().until(() -> two.peerRejectionReason().isPresent());
         assertThat(two.peerRejectionReason().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
     }
 
     @Test
-    void describeStoreAndAdoptGroupRequestsReachThePeer() {
+    void describeStoreAndJoinGroupRpcsReachThePeer() {
         GrpcPeerTransport one = start(firstMember, SECRET, new RecordingListener(firstMember));
         start(secondMember, SECRET, secondListener);
 
@@ -365,7 +366,7 @@ class GrpcPeerTransportTest {
         assertThat(rejectionOf(streamOpenMessage().setVersion(2))).contains("FAILED_PRECONDITION", "version 1, not 2");
         assertThat(rejectionOf(streamOpenMessage().setToId(3))).contains("FAILED_PRECONDITION", "as replica 3");
         assertThat(rejectionOf(streamOpenMessage().setFromId(0))).contains("FAILED_PRECONDITION");
-        assertThat(firstListener.received).isEmpty();
+        assertThat(firstListener.receivedMessages).isEmpty();
     }
 
     @Test
@@ -384,7 +385,7 @@ class GrpcPeerTransportTest {
 
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(status.getDescription()).contains("corrupt");
-        assertThat(firstListener.received).hasSize(1);
+        assertThat(firstListener.receivedMessages).hasSize(1);
     }
 
     @Test
@@ -399,15 +400,15 @@ class GrpcPeerTransportTest {
 
         // Different streams report the two events, in either order.
         await().until(() ->
-                firstListener.lostPeers.contains(REPLICA_TWO) && firstListener.unreachablePeers.contains(REPLICA_TWO));
+                firstListener.deadPeers.contains(REPLICA_TWO) && firstListener.unreachablePeers.contains(REPLICA_TWO));
         RecordingListener again = new RecordingListener(secondMember);
         start(secondMember, SECRET, again).joinGroup(group);
         await().until(() -> firstListener.sessions.size() == 2);
         assertThat(firstListener.sessions.get(1)).isGreaterThan(firstListener.sessions.get(0));
         // Perhaps twice: one stream may be refused after the other has opened.
-        assertThat(firstListener.lostPeers).containsOnly(REPLICA_TWO);
+        assertThat(firstListener.deadPeers).containsOnly(REPLICA_TWO);
         one.send(REPLICA_TWO, new RaftMessage.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
-        await().until(() -> !again.received.isEmpty());
+        await().until(() -> !again.receivedMessages.isEmpty());
     }
 
     @Test
@@ -418,6 +419,6 @@ class GrpcPeerTransportTest {
 
         awaitOpen(firstListener);
 
-        assertThat(firstListener.lostPeers).isEmpty();
+        assertThat(firstListener.deadPeers).isEmpty();
     }
 }

@@ -15,11 +15,11 @@ final class RecordingListener implements PeerListener {
 
     record ReceivedMessage(ReplicaId replica, RaftMessage message) {}
 
-    final List<ReceivedMessage> received = new CopyOnWriteArrayList<>();
+    final List<ReceivedMessage> receivedMessages = new CopyOnWriteArrayList<>();
     final List<Long> sessions = new CopyOnWriteArrayList<>();
     final List<ReplicaId> unreachablePeers = new CopyOnWriteArrayList<>();
-    final List<ReplicaId> lostPeers = new CopyOnWriteArrayList<>();
-    final List<Membership> adoptedMemberships = new CopyOnWriteArrayList<>();
+    final List<ReplicaId> deadPeers = new CopyOnWriteArrayList<>();
+    final List<Membership> joinedMemberships = new CopyOnWriteArrayList<>();
     private final RaftMember self;
 
     RecordingListener(RaftMember self) {
@@ -35,7 +35,7 @@ final class RecordingListener implements PeerListener {
 
     @Override
     public void onMessage(ReplicaId from, RaftMessage message) {
-        received.add(new ReceivedMessage(from, message));
+        receivedMessages.add(new ReceivedMessage(from, message));
     }
 
     @Override
@@ -50,12 +50,12 @@ final class RecordingListener implements PeerListener {
 
     @Override
     public void onPeerProcessDied(ReplicaId peer) {
-        lostPeers.add(peer);
+        deadPeers.add(peer);
     }
 
     @Override
     public StoreDescription describeStore() {
-        return new StoreDescription(self, adoptedMemberships.stream().findFirst());
+        return new StoreDescription(self, joinedMemberships.stream().findFirst());
     }
 
     @Override
@@ -63,11 +63,11 @@ final class RecordingListener implements PeerListener {
         if (!groupName.equals("g1")) {
             return CompletableFuture.failedFuture(new IllegalStateException("not " + groupName));
         }
-        adoptedMemberships.add(membership);
+        joinedMemberships.add(membership);
         return CompletableFuture.completedFuture(null);
     }
 
     List<RaftMessage> messages() {
-        return received.stream().map(ReceivedMessage::message).toList();
+        return receivedMessages.stream().map(ReceivedMessage::message).toList();
     }
 }

@@ -22,7 +22,7 @@ final class RecordingProxy implements AutoCloseable {
         InetSocketAddress own = FreePort.address();
         this.target = target;
         this.listener = new ServerSocket(own.getPort(), 50, own.getAddress());
-        run(this::accept);
+        runInBackground(this::accept);
     }
 
     InetSocketAddress address() {
@@ -41,7 +41,7 @@ final class RecordingProxy implements AutoCloseable {
         void run() throws IOException;
     }
 
-    private static void run(IoTask work) {
+    private static void runInBackground(IoTask work) {
         Thread thread = new Thread(() -> {
             try {
                 work.run();
@@ -57,7 +57,7 @@ final class RecordingProxy implements AutoCloseable {
         while (true) {
             Socket caller = listener.accept();
             sockets.add(caller);
-            run(() -> {
+            runInBackground(() -> {
                 Socket called;
                 try {
                     called = new Socket(target.getAddress(), target.getPort());
@@ -66,7 +66,7 @@ final class RecordingProxy implements AutoCloseable {
                     throw e;
                 }
                 sockets.add(called);
-                run(() -> forward(caller, called));
+                runInBackground(() -> forward(caller, called));
                 forward(called, caller);
             });
         }

@@ -262,7 +262,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         StandardOutput err = StandardOutput.err();
         int code;
         try {
-            String[] words = normalizeHelp(ArgumentCharsetRecovery.of(args, localeCharset()));
+            String[] words = normalizeHelp(ArgumentCharsetRecovery.recoverArguments(args, localeCharset()));
             code = commandLineFor(words, CliEnvironment.ofUser(System.getenv()))
                     .setOut(out)
                     .setErr(err)

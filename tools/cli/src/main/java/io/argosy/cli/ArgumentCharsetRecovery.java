@@ -32,7 +32,7 @@ final class ArgumentCharsetRecovery {
      * @param locale the charset of the user's locale, if it is not UTF-8
      * @throws CommandFailure if an argument is valid neither in UTF-8 nor in the locale's charset
      */
-    static String[] of(String[] args, Optional<Charset> locale) {
+    static String[] recoverArguments(String[] args, Optional<Charset> locale) {
         boolean whole = true;
         for (String arg : args) {
             whole &= arg.indexOf(REPLACEMENT_CHAR) < 0;

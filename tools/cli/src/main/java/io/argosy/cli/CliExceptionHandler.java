@@ -44,7 +44,7 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
                 .map(ControlCharEscaper::escape)
                 .forEach(err::println);
         if (known.isNotFound()) {
-            TypoSuggestions.forMissingName(command.getCommandSpec())
+            TypoSuggestions.suggestSimilarResourceName(command.getCommandSpec())
                     .ifPresent(suggestion -> printSuggestion(suggestion, err));
         }
         return known.exitCode();

@@ -70,7 +70,7 @@ enum ResourceNameKind {
     }
 
     private List<String> namesInCluster(ClusterConnectionOptions connection) {
-        try (AdminClient admin = connection.admin(TIMEOUT)) {
+        try (AdminClient admin = connection.openAdminClient(TIMEOUT)) {
             return new BrokerGroupFanOut(warning -> {})
                             .queryRows(
                                     admin,

@@ -10,11 +10,11 @@ final class TypoMatcher {
     private TypoMatcher() {}
 
     /** Returns the closest known word, or empty if none is within one edit per three letters. */
-    static Optional<String> closest(String typed, Collection<String> known) {
+    static Optional<String> closestMatch(String typed, Collection<String> known) {
         return known.stream()
                 .filter(word ->
-                        distance(typed, word) <= Math.max(1, Math.min(letterCount(typed), letterCount(word)) / 3))
-                .min(Comparator.<String>comparingInt(word -> distance(typed, word))
+                        editDistance(typed, word) <= Math.max(1, Math.min(letterCount(typed), letterCount(word)) / 3))
+                .min(Comparator.<String>comparingInt(word -> editDistance(typed, word))
                         .thenComparing(word -> word));
     }
 
@@ -23,7 +23,7 @@ final class TypoMatcher {
     }
 
     /** Returns the Damerau-Levenshtein distance (optimal string alignment variant). */
-    private static int distance(String one, String other) {
+    private static int editDistance(String one, String other) {
         int[][] cost = new int[one.length() + 1][other.length() + 1];
         for (int i = 0; i <= one.length(); i++) {
             for (int j = 0; j <= other.length(); j++) {

@@ -30,7 +30,7 @@ final class TypoSuggestions {
             String option = word.split("=", 2)[0];
             return Optional.ofNullable(SYNONYMS.get(option))
                     .filter(command.optionsMap()::containsKey)
-                    .or(() -> TypoMatcher.closest(
+                    .or(() -> TypoMatcher.closestMatch(
                             option,
                             command.optionsMap().keySet().stream()
                                     .filter(name -> !command.findOption(name).hidden())
@@ -40,19 +40,19 @@ final class TypoSuggestions {
         if (command.findOption("--message") != null) {
             return Optional.of("-m " + ShellQuoting.quote(word));
         }
-        return TypoMatcher.closest(word, command.subcommands().keySet())
+        return TypoMatcher.closestMatch(word, command.subcommands().keySet())
                 .map(name -> command.qualifiedName() + " " + name);
     }
 
     /** Returns an existing topic or consumer group whose name is similar to a name that the command did not find. */
-    static Optional<String> forMissingName(CommandSpec command) {
+    static Optional<String> suggestSimilarResourceName(CommandSpec command) {
         for (ArgSpec arg : command.args()) {
             Optional<ResourceNameKind> kind =
                     ResourceNameKind.of(arg).filter(found -> found != ResourceNameKind.PROFILE);
             if (kind.isPresent() && arg.getValue() instanceof String typed && !typed.isEmpty()) {
                 List<String> names = kind.get().existingNames(command);
                 Optional<String> suggestion =
-                        names.contains(typed) ? Optional.empty() : TypoMatcher.closest(typed, names);
+                        names.contains(typed) ? Optional.empty() : TypoMatcher.closestMatch(typed, names);
                 if (suggestion.isPresent()) {
                     return suggestion;
                 }

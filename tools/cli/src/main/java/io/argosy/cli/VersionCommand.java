@@ -25,7 +25,7 @@ final class VersionCommand implements Runnable, IVersionProvider {
 
     @Override
     public void run() {
-        outputOptions.showText(
+        outputOptions.printOneLineResult(
                 "Version",
                 JsonDocuments.newObject()
                         .put("argosy", ServerVersion.current())

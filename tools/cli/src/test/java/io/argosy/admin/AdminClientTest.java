@@ -135,12 +135,12 @@ final class AdminClientTest {
     }
 
     @Test
-    void noRequestTakesTwiceTheTimeout() {
+    void failingRequestEndsWithinTwoSecondsOfTheTimeout() {
         List<Consumer<AdminClient>> requests = List.of(
                 admin -> admin.request(group, this::call),
                 admin -> admin.requestOnce(group, this::call),
-                admin -> admin.requestAt("127.0.0.1:1", this::call),
-                admin -> admin.withRetries(() -> admin.requestAt("127.0.0.1:1", this::call)),
+                admin -> admin.sendRequestTo("127.0.0.1:1", this::call),
+                admin -> admin.withRetries(() -> admin.sendRequestTo("127.0.0.1:1", this::call)),
                 admin -> admin.withRetries(() -> admin.request(group, this::call)));
         for (State state : List.of(State.FROZEN, State.UNRESPONSIVE, State.UNREACHABLE)) {
             for (Consumer<AdminClient> request : requests) {
@@ -156,7 +156,7 @@ final class AdminClientTest {
     }
 
     @Test
-    void frozenLeaderDelaysARequestOnlyOnceAndLeavesTimeForOtherReplicas() {
+    void repeatedRequestsBypassFrozenReplicasWithinOneTimeout() {
         try (AdminClient admin = admin(State.FROZEN, State.FROZEN, State.HEALTHY)) {
             for (int i = 0; i < 5; i++) {
                 assertThat(admin.request(group, this::call)).isNotNull();

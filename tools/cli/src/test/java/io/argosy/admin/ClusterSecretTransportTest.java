@@ -61,7 +61,8 @@ final class ClusterSecretTransportTest {
         Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
         NettyServerBuilder builder =
                 PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime)
+                .enableTlsAndAuthentication(builder);
         Server server = builder.build().start();
         try {
             connect(server, right);
@@ -95,7 +96,7 @@ final class ClusterSecretTransportTest {
                 Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()))));
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(new InetSocketAddress("127.0.0.2", 0), 1 << 20);
         new PeerAuthenticator(PeerCredentials.of(secret, files, TlsUse.REQUIRED, random), random, System::nanoTime)
-                .secureListener(builder);
+                .enableTlsAndAuthentication(builder);
         Server server = builder.build().start();
         try {
             assertThatThrownBy(() -> new ClusterSecretTransport(secret, files, TestClusters.TIMEOUT)

@@ -103,7 +103,7 @@ final class ApplyModel {
     }
 
     /** Returns the names of the rules that forbid the user to reach the state. */
-    Set<String> violations(JsonNode after, String user) {
+    Set<String> violatedRuleNames(JsonNode after, String user) {
         Map<String, Boolean> broken = new HashMap<>();
         JsonNode quotas = after.path("users").path(user);
         JsonNode topics = after.path("topics");

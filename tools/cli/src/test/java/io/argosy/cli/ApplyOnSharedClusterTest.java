@@ -49,7 +49,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void twoTopicsCanReduceReservedSpaceAndExpandIntoEachOthersBrokerGroup() throws IOException {
+    void singleApplyCanShrinkReservedSpaceAndSpreadTopicsOverMoreBrokerGroups() throws IOException {
         createTenant("swap", "");
         apply(
                 0,
@@ -175,7 +175,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void exportOfNonRoundNumbersAndInternalTopicsShowsNoDrift() throws IOException {
+    void reapplyingAnExportWithNonRoundValuesAndInternalTopicsChangesNothing() throws IOException {
         runAs(OPERATOR, "topic create odd --retention 90061001ms --reserve 1234567B");
         runAs(OPERATOR, "topic create %DLQ%odd");
         runAs(OPERATOR, "topic create %RETRY%odd");
@@ -191,7 +191,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void namespaceThatNoTopicCouldUseIsRejected() throws IOException {
+    void namespaceWithACharacterIllegalInTopicNamesIsRejected() throws IOException {
         apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "").assertErrContains("exam.ple");
     }
 }

@@ -56,7 +56,7 @@ final class ApplyPropertyTest extends ApplyCluster {
     private void verify(ApplyModel model, JsonNode file, String user, boolean prune) throws IOException {
         String options = prune ? "-o json --prune --yes" : "-o json";
         ObjectNode expected = model.expectedState(file, user, prune);
-        Set<String> violations = model.violations(expected, user);
+        Set<String> violations = model.violatedRuleNames(expected, user);
 
         Run dryRun = Run.of(applyArgs(user, file.toString(), options + " --dry-run"));
 

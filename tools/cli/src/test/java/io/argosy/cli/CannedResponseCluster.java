@@ -58,7 +58,7 @@ final class CannedResponseCluster implements AutoCloseable {
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         NettyServerBuilder guarded = PeerEndpoints.serverBuilder(anyPort, 4 << 20);
         new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
-                .secureListener(guarded);
+                .enableTlsAndAuthentication(guarded);
         adminServer = guarded.addService(adminService()).build().start();
         clientServer = NettyServerBuilder.forAddress(anyPort)
                 .addService(new Description())

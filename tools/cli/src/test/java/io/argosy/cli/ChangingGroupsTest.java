@@ -15,7 +15,7 @@ final class ChangingGroupsTest extends GrowingCluster {
 
     @Test
     @Order(1)
-    void deadBrokerGroupGivesPartialResultsAndLaterSyncsSettings() throws Exception {
+    void brokerGroupOutageGivesPartialResultsAndMissedSettingsSyncAfterRecovery() throws Exception {
         runForJson("topic create kept --groups 2");
         runForJson("group create patient");
         runForJson("topic create of-g1 --broker-group g1");
@@ -121,7 +121,7 @@ final class ChangingGroupsTest extends GrowingCluster {
     /** Each broker group authorizes clients itself, so each must reject an anonymous send. */
     @Test
     @Order(3)
-    void usersAreClusterWideAndTheirOwnershipCanMoveToAnotherBrokerGroup() throws Exception {
+    void usersApplyClusterWideAndUserManagementCanMoveToAnotherBrokerGroup() throws Exception {
         runOk("g2", "user create root --superuser --secret-from", secretFile.toString());
         runForJson("topic create here --broker-group g1");
         runForJson("topic create there --broker-group g2");

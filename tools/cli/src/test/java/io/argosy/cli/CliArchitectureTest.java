@@ -41,7 +41,7 @@ final class CliArchitectureTest {
     private static final Pattern PACKAGE_REFERENCE = Pattern.compile("io\\.argosy\\.cli\\.(\\w+)");
 
     @Test
-    void packageDependsOnlyOnLowerPackages() throws IOException {
+    void packagesDependOnlyOnLowerLayers() throws IOException {
         List<String> upwards = new ArrayList<>();
         int seen = 0;
         for (Path file : sources()) {

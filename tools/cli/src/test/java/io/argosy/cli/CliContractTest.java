@@ -129,7 +129,7 @@ final class CliContractTest {
     }
 
     @Test
-    void versionIsPrintedAsJsonWithKindAndVersion() throws IOException {
+    void versionCommandJsonHasKindSchemaVersionAndProductVersion() throws IOException {
         Run run = Run.of("version -o json");
 
         JsonNode json = run.json();
@@ -339,7 +339,7 @@ final class CliContractTest {
 
     /** The completion script stores an option's candidates under its parameter label. */
     @Test
-    void optionsOfACommandDoNotShareCompletionCandidates() {
+    void optionsWithShellCompletionHaveUniqueParameterLabelsPerCommand() {
         for (CommandLine command : COMMANDS) {
             assertThat(command.getCommandSpec().options())
                     .as(command.getCommandSpec().qualifiedName())

@@ -80,7 +80,7 @@ final class ClientAdminApiTest {
         secret = StandaloneNameServer.secretFile(directory);
         namesrv = StandaloneNameServer.start(ports, secret);
         for (String group : BOTH_GROUPS) {
-            BrokerConfig config = BrokerConfig.local(
+            BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                     1,
                     new TreeMap<>(Map.of(1, requireNonNull(ports.addresses().get(brokers.size() + 1)))),
                     new HostPort("127.0.0.1", 0),
@@ -115,7 +115,7 @@ final class ClientAdminApiTest {
     }
 
     private static void runOk(String... command) {
-        Run.withOptions(command, "-e", ports.namesrvAt(0).toString(), "--secret-file", secret.toString())
+        Run.runWithOptions(command, "-e", ports.namesrvAt(0).toString(), "--secret-file", secret.toString())
                 .assertSucceeded();
     }
 

@@ -54,7 +54,7 @@ final class ClusterNamesTest extends ClusterPerClass {
     }
 
     private List<String> completions(String... words) {
-        return Run.withOptions(Run.operatorArgs(cluster, "generate-completion --names --"), words)
+        return Run.runWithOptions(Run.operatorArgs(cluster, "generate-completion --names --"), words)
                 .lines();
     }
 }

@@ -44,6 +44,6 @@ public abstract class ClusterPerClass {
     }
 
     protected final AdminClient adminClient() {
-        return Run.connectionOptions(Run.operatorArgs(cluster)).admin(TestClusters.TIMEOUT);
+        return Run.connectionOptions(Run.operatorArgs(cluster)).openAdminClient(TestClusters.TIMEOUT);
     }
 }

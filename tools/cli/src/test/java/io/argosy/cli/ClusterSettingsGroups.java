@@ -82,7 +82,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
     }
 
     public Run run(String... words) {
-        return Run.withOptions(
+        return Run.runWithOptions(
                 words, "--endpoints", endpoints(), "--secret-file", secretFile.toString(), "--timeout", timeout);
     }
 
@@ -133,7 +133,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
 
         private Group(ClusterSecret secret) throws IOException {
             NettyServerBuilder builder = PeerEndpoints.serverBuilder(anyPort(), 4 << 20);
-            new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secureListener(builder);
+            new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
             server = builder.addService(this).build().start();
             port = server.getPort();
         }
@@ -250,7 +250,9 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         private boolean apply(ReplaceSettingsRequest request) {
             SettingsTable next = request.getTable();
             long known = table.map(table -> table.getStamp().getVersion()).orElse(0L);
-            if (leaderless || (request.hasChanged() && request.getChanged() != known) || !isNewer(next)) {
+            if (leaderless
+                    || (request.hasChanged() && request.getChanged() != known)
+                    || !isNewerThanStoredSettings(next)) {
                 return false;
             }
             table = Optional.of(next);
@@ -259,7 +261,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             return true;
         }
 
-        private boolean isNewer(SettingsTable next) {
+        private boolean isNewerThanStoredSettings(SettingsTable next) {
             return table.filter(own -> !ClusterSettingsConverter.toVersion(next.getStamp())
                             .isNewerThan(ClusterSettingsConverter.toVersion(own.getStamp())))
                     .isEmpty();

@@ -14,7 +14,7 @@ final class CommandHelpTest {
     private static final Pattern SHELL_WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
     @Test
-    void everyCommandHasAnExampleThatParsesAndCallsIt() {
+    void helpOfEveryCommandShowsAValidExampleOfThatCommand() {
         CommandLine root = ArgosyMain.commandLine();
         List<CommandSpec> commands = CompletionCommand.withSubcommands(root)
                 .map(CommandLine::getCommandSpec)

@@ -27,7 +27,7 @@ final class CommandLineMistakesTest {
                     ClusterConnectionOptions.of(called.get(2).getCommandSpec()).orElseThrow();
             assertThat(options.output().isTable()).as(line).isFalse();
             assertThat(options.timeout()).as(line).isEqualTo(Duration.ofSeconds(5));
-            assertThat(options.clusterOptions())
+            assertThat(options.effectiveOptionsByName())
                     .as(line)
                     .containsEntry("endpoints", "a:1")
                     .containsEntry("tls", "true");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the completion script in Bash. A shell function replaces the CLI, and records its arguments. */
 final class CompletionScriptTest {
 
-    private static final String PRESS_TAB = """
+    private static final String TAB_COMPLETION_SCRIPT = """
             source ./completion.sh
             argosy() { printf '[%s]' "$@" >arguments; printf '%s\\n' orders 'orders|eu' payments; }
             COMP_LINE=$1 COMP_POINT=${#1}
@@ -52,7 +52,7 @@ final class CompletionScriptTest {
 
     private static List<String> complete(String line) throws IOException, InterruptedException {
         Host.assumeLinux("bash 4 or later");
-        Process bash = new ProcessBuilder("bash", "-c", PRESS_TAB, "bash", line)
+        Process bash = new ProcessBuilder("bash", "-c", TAB_COMPLETION_SCRIPT, "bash", line)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();

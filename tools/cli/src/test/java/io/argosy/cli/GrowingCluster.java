@@ -53,7 +53,7 @@ abstract class GrowingCluster {
     final void start(int number) throws Exception {
         String group = "g" + number;
         var addresses = ports.ofGroup(number).addresses();
-        BrokerConfig config = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                         1,
                         addresses,
                         new HostPort("127.0.0.1", 0),
@@ -108,7 +108,7 @@ abstract class GrowingCluster {
 
     /** @param group the broker group whose replica is the endpoint */
     final Run run(String group, String... command) {
-        return Run.withOptions(
+        return Run.runWithOptions(
                 command, "-e", requireNonNull(endpoints.get(group)), "--secret-file", secretFile.toString());
     }
 

@@ -164,7 +164,7 @@ final class HealthIssueCoverageTest {
     }
 
     private Run run(String... words) {
-        return Run.withOptions(words, cluster.connectionArgs().toArray(String[]::new));
+        return Run.runWithOptions(words, cluster.connectionArgs().toArray(String[]::new));
     }
 
     private static Set<String> issueNames(JsonNode issues) {
@@ -192,7 +192,7 @@ final class HealthIssueCoverageTest {
 
     @Test
     void clusterStatusReportsExactlyTheExpectedIssues() throws IOException {
-        cluster.exposeGroups(ALL_GROUPS);
+        cluster.setVisibleBrokerGroups(ALL_GROUPS);
 
         Run status = run("cluster status -o json");
 
@@ -208,8 +208,8 @@ final class HealthIssueCoverageTest {
     }
 
     @Test
-    void messageAndAddressIssuesDoNotChangeTheExitCode() throws IOException {
-        cluster.exposeGroups("shop");
+    void clusterStatusExitsWithZeroDespiteConsumerAndTransactionIssues() throws IOException {
+        cluster.setVisibleBrokerGroups("shop");
 
         Run status = run("cluster status -o json");
 
@@ -221,7 +221,7 @@ final class HealthIssueCoverageTest {
 
     @Test
     void noWrongStatisticIsShownWithoutALeader() throws IOException {
-        cluster.exposeGroups("split");
+        cluster.setVisibleBrokerGroups("split");
 
         JsonNode status = run("cluster status -o json").json();
         JsonNode parked = run("txn list -o json").json().at("/items/0");
@@ -233,7 +233,7 @@ final class HealthIssueCoverageTest {
 
     @Test
     void groupExplainReportsEveryIssueOfItsGroup() throws IOException {
-        cluster.exposeGroups("shop");
+        cluster.setVisibleBrokerGroups("shop");
         Map<String, Set<String>> expected = new HashMap<>(Map.of("well", Set.of("KEEPS well")));
         SUBJECTS_BY_ISSUE_KIND.forEach((kind, thing) -> {
             if (Set.of(ConsolePage.GROUPS, ConsolePage.DEAD)
@@ -247,13 +247,13 @@ final class HealthIssueCoverageTest {
         for (Map.Entry<String, Set<String>> group : expected.entrySet()) {
             assertThat(explainedIssues(group.getKey())).containsAll(group.getValue());
         }
-        cluster.exposeGroups("shop", "full");
+        cluster.setVisibleBrokerGroups("shop", "full");
         assertThat(explainedIssues("late")).containsExactly("LATE late", "TOPIC_FULL payments");
     }
 
     @Test
-    void listAndExplainShowLagForecastAndFailureStart() throws IOException {
-        cluster.exposeGroups("shop");
+    void groupListAndExplainCommandsShowLagForecastAndBackoffStartTime() throws IOException {
+        cluster.setVisibleBrokerGroups("shop");
 
         String table = run("group list --lag-threshold=1h").out();
 
@@ -270,8 +270,8 @@ final class HealthIssueCoverageTest {
     }
 
     @Test
-    void emptyReplicaIsShownAsUninitializedAndKeepsItsJsonRole() throws IOException {
-        cluster.exposeGroups("lost");
+    void emptyReplicaIsShownAsUninitializedButJsonKeepsTheLegacyRoleName() throws IOException {
+        cluster.setVisibleBrokerGroups("lost");
 
         assertThat(run("cluster status").out()).contains("UNINITIALIZED").doesNotContain("UNBORN");
         assertThat(run("cluster status -o json").json().findValuesAsText("role"))
@@ -285,7 +285,7 @@ final class HealthIssueCoverageTest {
 
     @Test
     void consoleOverviewListsEveryIssueAndTheMenuCountsThem() throws Exception {
-        cluster.exposeGroups(ALL_GROUPS);
+        cluster.setVisibleBrokerGroups(ALL_GROUPS);
 
         ParseResult parsed = ArgosyMain.commandLineFor(new String[] {"console"})
                 .parseArgs(Stream.concat(Stream.of("console"), cluster.connectionArgs().stream())
@@ -326,7 +326,7 @@ final class HealthIssueCoverageTest {
             assertThat(HealthIssueKind.values())
                     .allSatisfy(kind -> assertThat(words).contains("\n  " + kind + ": "));
 
-            cluster.exposeGroups();
+            cluster.setVisibleBrokerGroups();
             refreshRequestedAt = 0;
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(issueNames(overview(console).path("troubles")))
@@ -356,13 +356,13 @@ final class HealthIssueCoverageTest {
     }
 
     @Test
-    void everyIssueHasAChineseTextWithItsNumbersAndCommands(@TempDir Path scripts) throws Exception {
+    void chineseTranslationOfEveryIssuePreservesNumbersAndCommands(@TempDir Path scripts) throws Exception {
         List<JsonNode> issues = new ArrayList<>();
         for (String[] scene : List.of(ALL_GROUPS, new String[0])) {
-            cluster.exposeGroups(scene);
+            cluster.setVisibleBrokerGroups(scene);
             run("cluster status -o json").json().get("troubles").forEach(issues::add);
         }
-        cluster.exposeGroups("shop");
+        cluster.setVisibleBrokerGroups("shop");
         for (String group : List.of("fails", "filtered", "fewer", "grows", "stays", "shrinks", "late", "well")) {
             run("group explain", group, "--for=1ms", "-o", "json")
                     .json()

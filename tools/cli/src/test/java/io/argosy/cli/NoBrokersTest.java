@@ -53,7 +53,7 @@ final class NoBrokersTest {
     }
 
     private Run run(String... args) {
-        return Run.withOptions(args, "-e", namesrv.clientAddress().toString(), "--secret-file", secret.toString());
+        return Run.runWithOptions(args, "-e", namesrv.clientAddress().toString(), "--secret-file", secret.toString());
     }
 
     @Test
@@ -69,7 +69,7 @@ final class NoBrokersTest {
 
     /** A group that was there before an outage looks the same until its brokers have registered again. */
     @Test
-    void noCommandAdvisesToCreateAGroupThatMayExist() {
+    void noCommandSuggestsBootstrappingABrokerGroup() {
         for (String command : COMMANDS) {
             assertThat(run(command).err()).as(command).doesNotContain("bootstrap");
         }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class OperatorWarningsTest extends GrowingCluster {
 
     @Test
-    void repeatedUndeleteWithReplaceKeepsTheRestoredTopicOrGroup() throws IOException {
+    void secondUndeleteDoesNotReplaceTheAlreadyRestoredTopicOrGroup() throws IOException {
         for (String replacedIn : List.of("g1", "g2")) {
             String name = "sales-" + replacedIn;
             runForJson("topic create " + name + " --broker-group g1");

@@ -119,7 +119,7 @@ final class RedriveCommandTest extends GrowingCluster {
     /** A replica of the previous level would deliver the message to every consumer group. */
     @Test
     @Order(2)
-    void brokerGroupBelowTheFeatureLevelRejectsARedriveToOneGroup() throws Exception {
+    void redriveToASingleConsumerGroupIsRejectedAtAnOlderFeatureLevel() throws Exception {
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "11");
         start(3);
         await().untilAsserted(

@@ -68,7 +68,7 @@ final class RekeyTest {
     }
 
     @Test
-    void rekeyChangesNothingAndListsServersThatLackTheNewSecret() throws IOException {
+    void rekeyIsRejectedWithAListOfServersThatLackTheNewSecret() throws IOException {
         ClusterSettings unchanged = settings();
         Files.writeString(groups.secretFile, oldSecretText + "\n---\n" + NEW_SECRET + "\n");
 

@@ -24,10 +24,10 @@ import picocli.CommandLine;
 public record Run(int exitCode, String out, String err) {
 
     public static Run of(String... args) {
-        return writingTo(new StringWriter(), new StringWriter(), args);
+        return runWithOutputTo(new StringWriter(), new StringWriter(), args);
     }
 
-    public static Run withOptions(String[] command, String... options) {
+    public static Run runWithOptions(String[] command, String... options) {
         return of(concat(command, options));
     }
 
@@ -53,7 +53,7 @@ public record Run(int exitCode, String out, String err) {
         private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
-    private static Run writingTo(StringWriter out, StringWriter err, String... args) {
+    private static Run runWithOutputTo(StringWriter out, StringWriter err, String... args) {
         int code = execute(new PrintWriter(out, true), new PrintWriter(err, true), args);
         return new Run(code, out.toString(), err.toString());
     }
@@ -69,7 +69,7 @@ public record Run(int exitCode, String out, String err) {
                 }
             }
         };
-        Run run = writingTo(watched.get(), watched.get(), args);
+        Run run = runWithOutputTo(watched.get(), watched.get(), args);
         assertThat(done).as("%s", run).isTrue();
         return run;
     }
@@ -99,7 +99,7 @@ public record Run(int exitCode, String out, String err) {
     }
 
     /** Runs commands that each wait for a timeout, and returns their results in the same order. */
-    public static List<Run> inParallel(List<Supplier<Run>> commands) {
+    public static List<Run> runInParallel(List<Supplier<Run>> commands) {
         return ParallelRequests.start(commands, Supplier::get).stream()
                 .map(Supplier::get)
                 .toList();

@@ -88,7 +88,7 @@ final class SharedAddressTest {
         sharedAddress = new HostPort("127.0.0.1", balancer.port());
         secretFile = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef");
         userSecretFile = Files.writeString(directory.resolve("user.secret"), SECRET);
-        namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
+        namesrv = Namesrv.start(NamesrvConfig.forEmbeddedServer(secretFile));
         DevPorts own = ports.ports();
         own.addresses().keySet().forEach(id -> brokers.put(id, startBroker(id, own.addresses())));
         await().ignoreExceptionsInstanceOf(CompletionException.class)
@@ -103,7 +103,7 @@ final class SharedAddressTest {
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>(internal);
         advertised.replaceAll((any, own) -> new ReplicaAddresses(sharedAddress, own.peer(), own.admin()));
         HostPort ops = new HostPort("127.0.0.1", 0);
-        BrokerConfig config = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.forEmbeddedBroker(
                 id,
                 advertised,
                 ops,
@@ -137,12 +137,12 @@ final class SharedAddressTest {
     }
 
     private void runWithSecret(String... words) {
-        Run.withOptions(words, "--endpoints=" + namesrv.clientAddress(), "--secret-file=" + secretFile)
+        Run.runWithOptions(words, "--endpoints=" + namesrv.clientAddress(), "--secret-file=" + secretFile)
                 .assertSucceeded();
     }
 
     private Run runViaBalancer(String... words) {
-        return Run.withOptions(
+        return Run.runWithOptions(
                 words, "--endpoints=" + sharedAddress, "--user=root", "--user-secret-file=" + userSecretFile);
     }
 

@@ -18,7 +18,7 @@ public final class StandaloneNameServer {
     }
 
     public static Namesrv start(DevPorts ports, Path secret) throws Exception {
-        NamesrvConfig defaults = NamesrvConfig.local(secret);
+        NamesrvConfig defaults = NamesrvConfig.forEmbeddedServer(secret);
         return Namesrv.start(new NamesrvConfig(
                 ports.namesrvAt(0),
                 ports.namesrvAt(1),

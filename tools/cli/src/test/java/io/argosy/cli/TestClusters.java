@@ -85,8 +85,9 @@ public final class TestClusters {
     public static Broker startReplica(
             int id, SortedMap<Integer, ReplicaAddresses> replicas, Path root, Path secret, List<HostPort> nameServers) {
         HostPort ops = requireNonNull(replicas.get(id)).client().withPort(0);
-        return startBroker(BrokerConfig.local(id, replicas, ops, root.resolve("broker-" + id), secret, nameServers)
-                .withRaft(raftConfig(3)));
+        return startBroker(
+                BrokerConfig.forEmbeddedBroker(id, replicas, ops, root.resolve("broker-" + id), secret, nameServers)
+                        .withRaft(raftConfig(3)));
     }
 
     /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */

@@ -166,7 +166,7 @@ public final class UnhealthyCluster implements AutoCloseable {
     }
 
     /** Makes the name server list only these broker groups. */
-    void exposeGroups(String... names) {
+    void setVisibleBrokerGroups(String... names) {
         visibleGroups = List.of(names);
     }
 
@@ -204,7 +204,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> addCannedMethod(service, method, respond));
         NettyServerBuilder guarded = PeerEndpoints.serverBuilder(ANY_PORT, 4 << 20);
         new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
-                .secureListener(guarded);
+                .enableTlsAndAuthentication(guarded);
         return replicaView(id, start(guarded.addService(service.build())));
     }
 

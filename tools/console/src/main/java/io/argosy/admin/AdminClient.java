@@ -52,7 +52,7 @@ public final class AdminClient implements AutoCloseable {
 
     private final ClusterConnectionConfig config;
     private final Duration timeout;
-    private final RequestTimeBudget time;
+    private final RequestTimeBudget timeBudget;
     private final AdminTransport transport;
     private final Optional<ClusterSecret> secret;
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
@@ -63,7 +63,7 @@ public final class AdminClient implements AutoCloseable {
             AdminTransport transport,
             Optional<ClusterSecret> secret,
             LongSupplier nanoClock) {
-        this.time = new RequestTimeBudget(timeout, nanoClock);
+        this.timeBudget = new RequestTimeBudget(timeout, nanoClock);
         this.config = config;
         this.timeout = timeout;
         this.transport = transport;
@@ -88,7 +88,8 @@ public final class AdminClient implements AutoCloseable {
             var transport = new ClusterSecretTransport(secret, config.peerTlsFiles(), timeout);
             return new AdminClient(config, timeout, transport, Optional.of(secret), System::nanoTime);
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileErrorText.of(e));
+            throw CommandFailure.usage(
+                    "cannot read the cluster secret in " + file.get() + ": " + FileErrorText.describe(e));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
@@ -171,11 +172,13 @@ public final class AdminClient implements AutoCloseable {
      *
      * @return one supplier per broker group that waits for its result, as in {@link ParallelRequests#start}
      */
-    public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> request) {
+    public <T> List<Supplier<T>> requestInParallel(List<Group> groups, Function<Group, T> request) {
         List<Group> up = BrokerGroupChooser.availableGroups(groups);
         return ParallelRequests.start(
                 groups,
-                group -> up.contains(group) ? request.apply(group) : time.runSingleAttempt(() -> request.apply(group)));
+                group -> up.contains(group)
+                        ? request.apply(group)
+                        : timeBudget.runSingleAttempt(() -> request.apply(group)));
     }
 
     private static String formatGroupNames(List<Group> groups) {
@@ -192,12 +195,12 @@ public final class AdminClient implements AutoCloseable {
 
     /** Retries the request until the timeout, as long as its failures match {@code retryable}. */
     public <T> T withRetries(Supplier<T> request, Predicate<CommandFailure> retryable) {
-        return time.runWithTimeout(() -> retry(request, retryable));
+        return timeBudget.runWithTimeout(() -> retry(request, retryable));
     }
 
     /** Runs several requests under one shared timeout. */
     public <T> T withSharedTimeout(Supplier<T> steps) {
-        return time.runWithTimeout(steps);
+        return timeBudget.runWithTimeout(steps);
     }
 
     private <T> T retry(Supplier<T> request, Predicate<CommandFailure> retryable) {
@@ -206,9 +209,9 @@ public final class AdminClient implements AutoCloseable {
             try {
                 return request.get();
             } catch (CommandFailure e) {
-                Duration tried = timeout.minus(time.remaining());
+                Duration tried = timeout.minus(timeBudget.remaining());
                 if (!retryable.test(e)
-                        || time.isExpired()
+                        || timeBudget.isExpired()
                         || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
@@ -231,21 +234,21 @@ public final class AdminClient implements AutoCloseable {
     }
 
     public DescribeReplicaResponse describeReplicaAt(String address) {
-        return requestAt(address, AdminClient::describeReplica);
+        return sendRequestTo(address, AdminClient::describeReplica);
     }
 
     /** Returns the leader's view of the broker group, or any replica's view if there is no leader. */
-    public DescribeReplicaResponse describe(Group group) {
+    public DescribeReplicaResponse describeBrokerGroup(Group group) {
         return request(group, AdminClient::describeReplica);
     }
 
     /**
-     * Like {@link #describe}, but returns empty if the user has no permission on the cluster. Checks the permission
+     * Like {@link #describeBrokerGroup}, but returns empty if the user has no permission on the cluster. Checks the permission
      * first, because the audit log would record a rejected request that the user did not ask for.
      */
     public Optional<DescribeReplicaResponse> describeIfPermitted(Group group) {
         return hasClusterSecret() || hasClusterPermission(group)
-                ? CommandFailure.emptyOnFailure(CommandFailure::isRejected, () -> describe(group))
+                ? CommandFailure.emptyOnFailure(CommandFailure::isRejected, () -> describeBrokerGroup(group))
                 : Optional.empty();
     }
 
@@ -282,7 +285,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     public <T> T requestOnce(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
-        return time.runWithTimeout(() -> tryReplicas(group, call, status));
+        return timeBudget.runWithTimeout(() -> tryReplicas(group, call, status));
     }
 
     private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
@@ -291,7 +294,7 @@ public final class AdminClient implements AutoCloseable {
         // Determine the unresponsive replicas before sorting, because other threads may mark more of them and sort keys
         // must not change.
         List<Replica> unresponsive = order.stream()
-                .filter(replica -> time.wasUnresponsive(transport.address(replica)))
+                .filter(replica -> timeBudget.wasUnresponsive(transport.address(replica)))
                 .toList();
         order.sort(Comparator.<Replica, Boolean>comparing(unresponsive::contains)
                 .thenComparing(replica ->
@@ -315,7 +318,7 @@ public final class AdminClient implements AutoCloseable {
                     failure = e;
                     failureWeight = weight;
                 }
-                if (time.isExpired() && time.wasUnresponsive(address)) {
+                if (timeBudget.isExpired() && timeBudget.wasUnresponsive(address)) {
                     break;
                 }
                 continue;
@@ -358,7 +361,7 @@ public final class AdminClient implements AutoCloseable {
             // replica of the broker group.
             Metadata target = new Metadata();
             target.put(ClientHeaders.TARGET_REPLICA, Integer.toString(replica.replicaId()));
-            T response = requestAt(
+            T response = sendRequestTo(
                     transport.address(replica),
                     stub -> call.apply(stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(target))));
             return new ReplicaResult<>(replica, Optional.of(response), Optional.empty());
@@ -379,8 +382,8 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Sends the request to the given address, and fails unless the status is OK. */
-    public <T extends Message> T requestAt(String address, Function<AdminBlockingStub, T> call) {
-        T response = time.runWithTimeout(() -> call(address, false, call));
+    public <T extends Message> T sendRequestTo(String address, Function<AdminBlockingStub, T> call) {
+        T response = timeBudget.runWithTimeout(() -> call(address, false, call));
         return requireOk(response, AdminCalls.statusOf(response));
     }
 
@@ -388,13 +391,13 @@ public final class AdminClient implements AutoCloseable {
         secret.ifPresent(
                 ClusterSecret::reload); // Reload the secret, which may be rotated during a long-running command.
         boolean reused = channels.containsKey(address);
-        ManagedChannel channel = channelTo(address, time.connectTimeout(address, othersFollow));
+        ManagedChannel channel = channelTo(address, timeBudget.connectTimeout(address, othersFollow));
         try {
             return call.apply(transport.withCredentials(AdminGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(time.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
+                    .withDeadlineAfter(timeBudget.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
-                time.markUnresponsive(address);
+                timeBudget.markUnresponsive(address);
                 channel.shutdown(); // Reconnecting detects the replica's recovery sooner than another request would.
             }
             // Authentication with the cluster secret is valid for one connection only. After a broker restart, the
@@ -416,7 +419,8 @@ public final class AdminClient implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        ManagedChannel created = time.connect(address, within, () -> transport.connect(address, within));
+        ManagedChannel created =
+                timeBudget.runConnectionAttempt(address, within, () -> transport.connect(address, within));
         ManagedChannel first = channels.putIfAbsent(address, created);
         if (first == null) {
             return created;

@@ -127,7 +127,7 @@ public final class BrokerGroupFanOut {
             AdminClient admin, List<Group> groups, Function<Group, T> request, boolean changes) {
         List<GroupResult<T>> results = new ArrayList<>();
         List<GroupResult<CommandFailure>> failures = new ArrayList<>();
-        List<Supplier<T>> responses = admin.inParallel(groups, request);
+        List<Supplier<T>> responses = admin.requestInParallel(groups, request);
         for (int i = 0; i < groups.size(); i++) {
             try {
                 results.add(new GroupResult<>(groups.get(i), responses.get(i).get()));
@@ -174,7 +174,7 @@ public final class BrokerGroupFanOut {
     }
 
     /** Makes the command exit with code 5. Prints nothing, so the caller must tell the user the reason. */
-    public void markPartial() {
+    public void markResultPartial() {
         hasPartialResult = true;
     }
 

@@ -33,13 +33,13 @@ public record ClusterConnectionConfig(
 
     private static final Duration ATTEMPT_TIMEOUT_MAX = Duration.ofSeconds(3);
 
-    /** @param problem why these settings are invalid; empty if they are valid */
+    /** @param validationError why these settings are invalid; empty if they are valid */
     public record Tls(
             boolean enabled,
             boolean insecure,
             Optional<Path> caFile,
             Optional<PemFiles> certificate,
-            Optional<String> problem) {}
+            Optional<String> validationError) {}
 
     /** Receives connection and retry events, so that the CLI can explain a long wait. */
     public interface RetryListener {
@@ -80,7 +80,7 @@ public record ClusterConnectionConfig(
         return secretFile.isPresent() || user.get().isPresent();
     }
 
-    public AdminClient admin() {
+    public AdminClient openAdminClient() {
         return AdminClient.open(this, timeout);
     }
 
@@ -95,7 +95,7 @@ public record ClusterConnectionConfig(
      *     responds slowly
      */
     public RetryingClusterClient client(Duration timeout) {
-        CommandFailure.throwUsageErrorIf(tls.problem);
+        CommandFailure.throwUsageErrorIf(tls.validationError);
         try {
             ArgosyClient.Builder builder = ArgosyClient.builder()
                     .endpoints(endpoints)
@@ -124,7 +124,7 @@ public record ClusterConnectionConfig(
 
     /** Returns the settings for admin requests as a user, which go to the client ports instead of the admin ports. */
     ClientSettings clientSettings() {
-        CommandFailure.throwUsageErrorIf(tls.problem);
+        CommandFailure.throwUsageErrorIf(tls.validationError);
         return new ClientSettings(
                 HostPort.parseList(endpoints),
                 "",

@@ -93,8 +93,8 @@ public final class CommandFailure extends RuntimeException {
     public static CommandFailure of(ArgosyException failure, Optional<ClusterConnectionConfig> cluster) {
         String message = failure.getMessage();
         if (failure instanceof ArgosyException.NotReachable) {
-            return unreachable(cluster.map(config ->
-                            ConnectionFailureProbe.explain(config, message, ConnectionFailureProbe.NO_LEADER_HINT))
+            return unreachable(cluster.map(config -> ConnectionFailureProbe.explainFailure(
+                            config, message, ConnectionFailureProbe.NO_LEADER_HINT))
                     .orElse(message));
         }
         return failure instanceof ArgosyException.Refused ? rejected(message) : failed(message);

@@ -53,7 +53,7 @@ public final class ConnectionFailureProbe {
      * @param seen the client library's error message
      * @param hint a hint about the likely cause, appended to {@code seen}
      */
-    public static String explain(ClusterConnectionConfig config, String seen, String hint) {
+    public static String explainFailure(ClusterConnectionConfig config, String seen, String hint) {
         String told = config.profile().map(name -> "profile '" + name + "'").orElse("--endpoints");
         return unreachableReason(config.endpoints())
                 .map(problem -> problem + "; check " + told

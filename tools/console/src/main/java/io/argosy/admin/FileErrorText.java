@@ -9,7 +9,7 @@ public final class FileErrorText {
 
     private FileErrorText() {}
 
-    public static String of(IOException failure) {
+    public static String describe(IOException failure) {
         if (failure instanceof NoSuchFileException) {
             return "no such file";
         }

@@ -91,7 +91,7 @@ final class RequestTimeBudget {
     }
 
     /** Runs a connection attempt, and records whether the replica responded or timed out. */
-    <T> T connect(String address, Duration time, Supplier<T> step) {
+    <T> T runConnectionAttempt(String address, Duration time, Supplier<T> step) {
         long startNanos = nanoClock.getAsLong();
         try {
             T response = step.get();

@@ -89,7 +89,7 @@ public final class RetryingClusterClient implements AutoCloseable {
 
     private CommandFailure timeoutFailure(Duration time) {
         String text = "the cluster did not respond within " + Durations.format(time);
-        return CommandFailure.unreachable(ConnectionFailureProbe.explain(
+        return CommandFailure.unreachable(ConnectionFailureProbe.explainFailure(
                 config, text, hasResponded ? ConnectionFailureProbe.NO_LEADER_HINT : ""));
     }
 
@@ -141,7 +141,7 @@ public final class RetryingClusterClient implements AutoCloseable {
             return request(time, asked -> asked.describeCluster(time));
         } catch (ArgosyException.NotReachable e) {
             // Omit the hint about a missing leader, because describing the cluster does not need a leader.
-            throw CommandFailure.unreachable(ConnectionFailureProbe.explain(config, e.getMessage(), ""));
+            throw CommandFailure.unreachable(ConnectionFailureProbe.explainFailure(config, e.getMessage(), ""));
         }
     }
 

@@ -146,7 +146,7 @@ public final class TopicBrowser implements AutoCloseable {
         if (where.matches("-\\d{1,18}")) {
             return new LastMessages(-Long.parseLong(where));
         }
-        Instant time = TimeArgumentParser.of(where)
+        Instant time = TimeArgumentParser.tryParse(where)
                 .orElseThrow(() -> CommandFailure.usage("invalid --from " + where
                         + ": use beginning, end, an offset, -N for the last N messages of each queue, or a time such as "
                         + TimeArgumentParser.EXAMPLES));

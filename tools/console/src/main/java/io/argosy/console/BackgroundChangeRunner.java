@@ -64,7 +64,7 @@ final class BackgroundChangeRunner implements AutoCloseable {
             usersWithRunningChanges.add(user);
         }
         try {
-            return Optional.of(CompletableFuture.supplyAsync(() -> runInSlot(user, change), threads)
+            return Optional.of(CompletableFuture.supplyAsync(() -> runAndReleaseUserSlot(user, change), threads)
                     .get(timeout.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TimeoutException e) {
             return Optional.empty();
@@ -78,7 +78,7 @@ final class BackgroundChangeRunner implements AutoCloseable {
         }
     }
 
-    private ChangeOutput runInSlot(String user, Supplier<ChangeOutput> change) {
+    private ChangeOutput runAndReleaseUserSlot(String user, Supplier<ChangeOutput> change) {
         try {
             return change.get();
         } finally {

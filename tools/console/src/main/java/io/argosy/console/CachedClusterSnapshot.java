@@ -31,21 +31,21 @@ import java.util.stream.Collectors;
  *
  * @param timeMillis when the snapshot was taken
  * @param clusterStatus the cluster status; empty if no server has responded yet
- * @param logs the space in the log of each broker group
+ * @param logUsages the space in the log of each broker group
  * @param deadLetters the counts of all dead-letter queues, including those of deleted consumer groups
  * @param staleReason the warnings about broker groups that did not respond; empty if all responded
- * @param problem why the latest poll failed; empty if it succeeded
+ * @param lastPollError why the latest poll failed; empty if it succeeded
  * @param clusterDown whether the poll failed because no broker responds
  */
 record CachedClusterSnapshot(
         long timeMillis,
         Optional<Status> clusterStatus,
         List<TopicSummary> topics,
-        List<LogUsage> logs,
+        List<LogUsage> logUsages,
         List<GroupSummary> groups,
         List<DeadLetterTotals> deadLetters,
         Optional<String> staleReason,
-        Optional<String> problem,
+        Optional<String> lastPollError,
         boolean clusterDown) {
 
     static final CachedClusterSnapshot EMPTY = new CachedClusterSnapshot(
@@ -53,7 +53,7 @@ record CachedClusterSnapshot(
 
     CachedClusterSnapshot {
         topics = List.copyOf(topics);
-        logs = List.copyOf(logs);
+        logUsages = List.copyOf(logUsages);
         groups = List.copyOf(groups);
         deadLetters = List.copyOf(deadLetters);
     }
@@ -64,7 +64,7 @@ record CachedClusterSnapshot(
                 timeMillis,
                 clusterStatus,
                 topics,
-                logs,
+                logUsages,
                 groups,
                 deadLetters,
                 staleReason,
@@ -75,7 +75,15 @@ record CachedClusterSnapshot(
     /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
     CachedClusterSnapshot withClusterStatus(Status status) {
         return new CachedClusterSnapshot(
-                timeMillis, Optional.of(status), topics, logs, groups, deadLetters, staleReason, problem, clusterDown);
+                timeMillis,
+                Optional.of(status),
+                topics,
+                logUsages,
+                groups,
+                deadLetters,
+                staleReason,
+                lastPollError,
+                clusterDown);
     }
 
     List<HealthIssue> clusterIssues() {
@@ -88,14 +96,15 @@ record CachedClusterSnapshot(
      */
     List<HealthIssue> issues() {
         if (clusterDown) {
-            return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, "", problem.orElseThrow()));
+            return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, "", lastPollError.orElseThrow()));
         }
         List<HealthIssue> all = new ArrayList<>(clusterIssues());
         if (all.stream().noneMatch(issue -> issue.kind().affectsExitCode())) {
-            problem.or(() -> staleReason)
+            lastPollError
+                    .or(() -> staleReason)
                     .ifPresent(reason -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", reason)));
         }
-        all.addAll(ConsumerGroupHealthRules.of(
+        all.addAll(ConsumerGroupHealthRules.findIssues(
                 groups.stream().map(GroupSummary::measurements).toList(), deadLetters));
         return HealthIssue.sortBySeverity(all);
     }
@@ -123,7 +132,7 @@ record CachedClusterSnapshot(
                         .filter(totals -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + totals.group()))
                         .toList(),
                 staleReason,
-                problem,
+                lastPollError,
                 clusterDown);
     }
 
@@ -185,7 +194,7 @@ record CachedClusterSnapshot(
             MetricHistory history) {
 
         /** Returns the listing of the topic in its first broker group. */
-        ListTopics.Row row() {
+        ListTopics.Row firstBrokerGroupRow() {
             return rows.get(0);
         }
 
@@ -198,14 +207,14 @@ record CachedClusterSnapshot(
      * A consumer group, aggregated over all broker groups.
      *
      * @param measurements the measurements from polling, without the group's description
-     * @param complete whether all broker groups responded
+     * @param allBrokerGroupsResponded whether all broker groups responded
      * @param rows one sample for each broker group in which the group has read
      * @param topicRates the rates for each broker group and topic
      * @param deadLetters the number of dead-letter messages not yet redriven; empty if unknown
      */
     record GroupSummary(
             GroupMeasurements measurements,
-            boolean complete,
+            boolean allBrokerGroupsResponded,
             List<GroupStatsSample> rows,
             List<TopicRates> topicRates,
             OptionalLong deadLetters,
@@ -221,8 +230,8 @@ record CachedClusterSnapshot(
          * unreachable, because the consumer group may have lag there.
          */
         ConsumerGroupHealth state() {
-            ConsumerGroupHealth state = measurements.state();
-            return complete || state != ConsumerGroupHealth.KEEPS ? state : ConsumerGroupHealth.UNKNOWN;
+            ConsumerGroupHealth state = measurements.healthState();
+            return allBrokerGroupsResponded || state != ConsumerGroupHealth.KEEPS ? state : ConsumerGroupHealth.UNKNOWN;
         }
 
         List<String> brokerGroups() {
@@ -242,7 +251,7 @@ record CachedClusterSnapshot(
             AggregatedGroupStats stats = AggregatedGroupStats.forTopic(rows, topic);
             return new GroupSummary(
                     GroupMeasurements.of(name(), stats).withRates(its),
-                    complete,
+                    allBrokerGroupsResponded,
                     rows,
                     its,
                     deadLetters,

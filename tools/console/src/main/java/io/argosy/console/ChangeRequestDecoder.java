@@ -129,7 +129,8 @@ final class ChangeRequestDecoder {
     ClusterChange decodeChange() {
         CommandFailure.throwUsageErrorIf(
                 positionalArgs.size() != operation.positionalArgCount,
-                "'" + operation.command + "' requires " + TextFormatting.count(operation.positionalArgCount, "name"));
+                "'" + operation.command + "' requires "
+                        + TextFormatting.formatCount(operation.positionalArgCount, "name"));
         return operation.decode.apply(this);
     }
 

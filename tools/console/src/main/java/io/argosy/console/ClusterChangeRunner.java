@@ -29,7 +29,7 @@ public interface ClusterChangeRunner {
             StringJoiner notes = new StringJoiner(System.lineSeparator());
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(notes::add, brokerGroups);
 
-            try (AdminClient admin = cluster.admin()) {
+            try (AdminClient admin = cluster.openAdminClient()) {
                 ChangeResult result = change.apply(admin, fanOut);
                 result.notes().forEach(notes::add);
                 return new ChangeOutput(fanOut.exitCode(), result.renderText(Integer.MAX_VALUE), notes.toString());

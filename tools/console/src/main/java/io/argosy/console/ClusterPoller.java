@@ -73,7 +73,7 @@ final class ClusterPoller implements AutoCloseable {
      * statistics, and how many of their messages had been sent back for redelivery. The messages are counted again only
      * if the fingerprint changes.
      */
-    private List<Object> dlqFingerprint = List.of();
+    private List<Object> dlqStatsAtLastCount = List.of();
 
     private List<DeadLetterTotals> deadLetterTotals = List.of();
 
@@ -156,7 +156,7 @@ final class ClusterPoller implements AutoCloseable {
             pollAccessMode();
             CachedClusterSnapshot.Status cluster = CachedClusterSnapshot.Status.of(queryRunner.report(STATUS_QUERY));
             old = old.timeMillis() == 0 ? old : old.withClusterStatus(cluster);
-            requireBroker(cluster);
+            requireRespondingBroker(cluster);
             hasBroker = true;
             var topics = queryRunner.runQuery(new ListTopics());
             var groups = queryRunner.runQuery(new ListGroups());
@@ -189,7 +189,7 @@ final class ClusterPoller implements AutoCloseable {
     }
 
     /** Aborts the poll if no broker responds, because each of the remaining queries would only wait for its timeout. */
-    private static void requireBroker(CachedClusterSnapshot.Status cluster) {
+    private static void requireRespondingBroker(CachedClusterSnapshot.Status cluster) {
         List<String> gone = cluster.issues().stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_BROKER)
                 .map(HealthIssue::formatLine)
@@ -211,8 +211,9 @@ final class ClusterPoller implements AutoCloseable {
             if (complete) {
                 rate.ifPresent(value -> history.add(nowMillis, value));
             }
-            List<TopicFigures> figures =
-                    rows.stream().flatMap(row -> row.topic().figures().stream()).toList();
+            List<TopicFigures> figures = rows.stream()
+                    .flatMap(row -> row.topic().statistics().stream())
+                    .toList();
             long messages =
                     figures.stream().mapToLong(TopicFigures::getMessages).sum();
             topics.add(new TopicSummary(
@@ -230,12 +231,12 @@ final class ClusterPoller implements AutoCloseable {
 
     private OptionalDouble writeRate(ListTopics.Row row, long nowMillis) {
         String key = "topic " + row.topic().name() + " " + row.brokerGroup();
-        if (row.topic().figures().isEmpty()) {
+        if (row.topic().statistics().isEmpty()) {
             rates.remove(key);
             return OptionalDouble.empty();
         }
         SlidingRateMeter rate = rates.computeIfAbsent(key, first -> new SlidingRateMeter());
-        rate.add(nowMillis, row.topic().figures().get().getWritten(), 0);
+        rate.addSample(nowMillis, row.topic().statistics().get().getWritten(), 0);
         return rate.firstCounterRate();
     }
 
@@ -259,15 +260,15 @@ final class ClusterPoller implements AutoCloseable {
                 .forEach(fingerprint::add);
         groups.stream()
                 .filter(row -> row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
-                .forEach(row -> fingerprint.add(row.group().figures().map(GroupFigures::getDone)));
-        if (fingerprint.equals(dlqFingerprint)) {
+                .forEach(row -> fingerprint.add(row.group().statistics().map(GroupFigures::getDone)));
+        if (fingerprint.equals(dlqStatsAtLastCount)) {
             return deadLetterTotals;
         }
         var response = queryRunner.runQuery(new CountDeadLetters(""));
         List<DeadLetterTotals> counted =
                 CountDeadLetters.totalsByGroup(response.report().items());
         if (response.complete()) {
-            dlqFingerprint = fingerprint;
+            dlqStatsAtLastCount = fingerprint;
             deadLetterTotals = counted;
         }
         return counted;
@@ -279,17 +280,18 @@ final class ClusterPoller implements AutoCloseable {
         boolean moved = false;
         for (GroupStatsSample row : rows) {
             GroupStatsSample last = previousSamples.put("group " + name + " " + row.brokerGroup(), row);
-            moved |= last != null && countersJumped(last, row);
+            moved |= last != null && hasMessageCounterDiscontinuity(last, row);
         }
         List<TopicRates> topicRates = new ArrayList<>();
-        for (Map.Entry<String, MessageCounts> entry : stats.counters().entrySet()) {
+        for (Map.Entry<String, MessageCounts> entry :
+                stats.cumulativeMessageCounts().entrySet()) {
             SlidingRateMeter rate =
                     rates.computeIfAbsent("group " + name + " " + entry.getKey(), first -> new SlidingRateMeter());
             if (moved) {
                 rate.reset();
             }
             MessageCounts counter = entry.getValue();
-            rate.add(nowMillis, counter.consumed(), counter.arrived());
+            rate.addSample(nowMillis, counter.consumed(), counter.arrived());
             topicRates.add(new TopicRates(
                     counter.topic(), rate.firstCounterRate(), rate.secondCounterRate(), rate.measuredSeconds()));
         }
@@ -307,7 +309,7 @@ final class ClusterPoller implements AutoCloseable {
      * Returns whether a consumer group's message counters jumped between two samples for a reason other than sending
      * and consuming, such as an offset reset. Rates computed across such a jump would be wrong.
      */
-    private static boolean countersJumped(GroupStatsSample last, GroupStatsSample row) {
+    private static boolean hasMessageCounterDiscontinuity(GroupStatsSample last, GroupStatsSample row) {
         GroupFigures before = last.figures();
         GroupFigures now = row.figures();
         boolean deserted = before.getClients() == 0 && now.getClients() == 0;
@@ -331,7 +333,7 @@ final class ClusterPoller implements AutoCloseable {
             group.brokerGroups().forEach(where -> rows.add("group " + group.name() + " " + where));
             group.measurements()
                     .stats()
-                    .counters()
+                    .cumulativeMessageCounts()
                     .keySet()
                     .forEach(key -> rows.add("group " + group.name() + " " + key));
         });

@@ -60,7 +60,7 @@ final class ConsoleApiHandler {
     private static final int TRANSACTIONS_MAX = 100;
 
     /** The maximum number of deleted topics, and of deleted consumer groups, that the console lists. */
-    private static final int DELETED_SHOWN_MAX = 100;
+    private static final int DELETED_RESOURCES_SHOWN_MAX = 100;
 
     private static final int DEAD_LETTERS_SHOWN = 8;
 
@@ -76,7 +76,7 @@ final class ConsoleApiHandler {
 
     private final ClusterPoller poller;
     private final ClusterQueryRunner queryRunner;
-    private final MessagePageHandler messages;
+    private final MessagePageHandler messagePageHandler;
     private final ClusterChangeRunner changes;
     private final BackgroundChangeRunner changeRunner;
     private final CachedQuery<ListResult<ListClients.Row>> clients;
@@ -104,8 +104,8 @@ final class ConsoleApiHandler {
         this.visibleSnapshot = visibleSnapshot;
         this.user = user;
         this.queryRunner = backend.queryRunner();
-        this.messages = new MessagePageHandler(queryRunner);
-        this.changes = backend.changes();
+        this.messagePageHandler = new MessagePageHandler(queryRunner);
+        this.changes = backend.changeRunner();
         this.clients = new CachedQuery<>(queryRunner, new ListClients(""), System::nanoTime);
         this.clock = clock;
     }
@@ -121,7 +121,7 @@ final class ConsoleApiHandler {
             response.put("user", user);
         }
         response.put("now", clock.millis()).put("at", snapshot.timeMillis());
-        snapshot.problem().ifPresent(problem -> response.put("problem", problem));
+        snapshot.lastPollError().ifPresent(problem -> response.put("problem", problem));
         snapshot.staleReason().ifPresent(lacks -> response.put("lacks", lacks));
         List<HealthIssue> issues = snapshot.issues();
         addBadges(response.putObject("marks"), issues);
@@ -131,14 +131,14 @@ final class ConsoleApiHandler {
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_LEADER)
                 .forEach(issue -> leaderless.add(issue.subject()));
         if (snapshot.clusterStatus().isEmpty()) {
-            return new JsonResponse(snapshot.problem().isEmpty() ? 202 : 200, response);
+            return new JsonResponse(snapshot.lastPollError().isEmpty() ? 202 : 200, response);
         }
         ArrayNode brokerGroups = response.putArray("brokerGroups");
         snapshot.clusterStatus().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
         if (snapshot.clusterDown() && (UNCACHED_PAGES.contains(page) || !name.isEmpty())) {
             // The cluster is down, so a query would only wait for its timeout.
             return new JsonResponse(
-                    200, response.put("failed", snapshot.problem().orElseThrow()));
+                    200, response.put("failed", snapshot.lastPollError().orElseThrow()));
         }
         try {
             switch (page) {
@@ -153,9 +153,9 @@ final class ConsoleApiHandler {
                                 TopicSummary::name,
                                 PagedListJson.topicOrder(query),
                                 topic -> PagedListJson.json(topic, clock.millis()));
-                        PagedListJson.put(
+                        PagedListJson.putValueOrNull(
                                 response, "rate", snapshot.sumRates(snapshot.topics(), TopicSummary::writeRate));
-                        response.set("logs", LogUsage.FIELDS.toJsonArray(snapshot.logs()));
+                        response.set("logs", LogUsage.FIELDS.toJsonArray(snapshot.logUsages()));
                     } else {
                         addTopicDetails(response, snapshot, name);
                     }
@@ -172,7 +172,7 @@ final class ConsoleApiHandler {
                 }
                 case "dead" -> {
                     if (name.isEmpty()) {
-                        PagedListJson.put(response, "letters", snapshot.pendingDeadLetters());
+                        PagedListJson.putValueOrNull(response, "letters", snapshot.pendingDeadLetters());
                         var pending = snapshot.deadLetters().stream()
                                 .filter(deadLetters ->
                                         deadLetters.pendingRedriveCount().orElse(deadLetters.total()) > 0)
@@ -188,9 +188,9 @@ final class ConsoleApiHandler {
                 }
                 case "messages" -> {
                     if (name.isEmpty()) {
-                        messages.addSearchPage(response, snapshot, query);
+                        messagePageHandler.addSearchPage(response, snapshot, query);
                     } else {
-                        messages.addTrace(response, name);
+                        messagePageHandler.addTrace(response, name);
                     }
                 }
                 case "deleted" -> {
@@ -209,11 +209,11 @@ final class ConsoleApiHandler {
                     response.set(
                             "cluster", snapshot.clusterStatus().orElseThrow().json());
                     addDrainStatus(response, snapshot.clusterStatus().orElseThrow());
-                    listIssues(response.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
+                    addIssuesOfPage(response.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
                 }
                 case "backup" -> {
                     response.set("list", queryRunner.runQueryAsJson(new DescribeBackup()));
-                    listIssues(response.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
+                    addIssuesOfPage(response.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
                 }
                 case "clients" -> clients(response, query);
                 default -> {
@@ -231,7 +231,7 @@ final class ConsoleApiHandler {
         ListResult<DeletedResource> all = queryRunner.report(new ListDeletedResources(kind));
         ArrayNode shown =
                 response.putObject(kind.command).put("all", all.items().size()).putArray("items");
-        all.items().stream().limit(DELETED_SHOWN_MAX).map(all::json).forEach(shown::add);
+        all.items().stream().limit(DELETED_RESOURCES_SHOWN_MAX).map(all::json).forEach(shown::add);
     }
 
     /**
@@ -289,7 +289,7 @@ final class ConsoleApiHandler {
         }
     }
 
-    private static void listIssues(ArrayNode listed, List<HealthIssue> issues, HealthIssueKind.ConsolePage page) {
+    private static void addIssuesOfPage(ArrayNode listed, List<HealthIssue> issues, HealthIssueKind.ConsolePage page) {
         issues.stream().filter(issue -> issue.kind().page() == page).forEach(issue -> listed.add(issue.json()));
     }
 
@@ -314,15 +314,15 @@ final class ConsoleApiHandler {
         response.put("more", all.size() - issues.size()).put("needed", needed);
         PagedListJson.putStateCounts(response, snapshot.groups());
         ObjectNode figures = response.putObject("figures");
-        PagedListJson.put(figures, "in", snapshot.sumRates(snapshot.topics(), TopicSummary::writeRate));
-        PagedListJson.put(
+        PagedListJson.putValueOrNull(figures, "in", snapshot.sumRates(snapshot.topics(), TopicSummary::writeRate));
+        PagedListJson.putValueOrNull(
                 figures,
                 "out",
                 snapshot.sumRates(
                         snapshot.groups(), group -> group.measurements().consumeRate()));
         figures.put("topics", snapshot.topics().size());
         figures.put("groups", snapshot.groups().size());
-        PagedListJson.put(figures, "letters", snapshot.pendingDeadLetters());
+        PagedListJson.putValueOrNull(figures, "letters", snapshot.pendingDeadLetters());
         response.set("cluster", snapshot.clusterStatus().orElseThrow().json());
         ArrayNode behind = response.putArray("behind");
         snapshot.groups().stream()
@@ -450,7 +450,7 @@ final class ConsoleApiHandler {
         ListResult<ListClients.Row> all = clients.get();
         List<ListClients.Row> found = all.items().stream()
                 .filter(row -> row.isConnected() || !row.client().getGroup().equals(TopicBrowser.READER_GROUP))
-                .filter(row -> PagedListJson.nameContains(nameAndGroup(row), query.getOrDefault("find", "")))
+                .filter(row -> PagedListJson.nameContains(clientIdAndGroupKey(row), query.getOrDefault("find", "")))
                 .toList();
         Set<String> connected = found.stream()
                 .filter(ListClients.Row::isConnected)
@@ -458,11 +458,11 @@ final class ConsoleApiHandler {
                 .collect(Collectors.toSet());
         response.put("connected", connected.size());
         var order = Comparator.comparing((ListClients.Row row) -> !row.isConnected())
-                .thenComparing(ConsoleApiHandler::nameAndGroup);
-        PagedListJson.addPage(response, found, query, ConsoleApiHandler::nameAndGroup, order, all::json);
+                .thenComparing(ConsoleApiHandler::clientIdAndGroupKey);
+        PagedListJson.addPage(response, found, query, ConsoleApiHandler::clientIdAndGroupKey, order, all::json);
     }
 
-    private static String nameAndGroup(ListClients.Row row) {
+    private static String clientIdAndGroupKey(ListClients.Row row) {
         return row.client().getClientId() + " " + row.client().getGroup();
     }
 

@@ -18,39 +18,39 @@ final class ConsoleAuthenticator {
 
     private final BooleanSupplier requiresLogin;
     private final AccessTokenAuthenticator tokenAuthenticator;
-    private final ConsoleApiHandler tokenHandler;
+    private final ConsoleApiHandler apiHandlerForAccessToken;
     private final LoginSessionStore sessions;
-    private final ConsoleBackend.UserBackendFactory users;
+    private final ConsoleBackend.UserBackendFactory userBackendFactory;
     private final BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory;
 
     /**
      * Creates the authenticator.
      *
      * @param requiresLogin whether the cluster has access control
-     * @param tokenHandler the API with the console's own permissions
+     * @param apiHandlerForAccessToken the API with the console's own permissions
      * @param userHandlerFactory creates the API with a user's permissions
      */
     ConsoleAuthenticator(
             BooleanSupplier requiresLogin,
             AccessTokenAuthenticator tokenAuthenticator,
-            ConsoleApiHandler tokenHandler,
+            ConsoleApiHandler apiHandlerForAccessToken,
             LoginSessionStore sessions,
-            ConsoleBackend.UserBackendFactory users,
+            ConsoleBackend.UserBackendFactory userBackendFactory,
             BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory) {
         this.requiresLogin = requiresLogin;
         this.tokenAuthenticator = tokenAuthenticator;
-        this.tokenHandler = tokenHandler;
+        this.apiHandlerForAccessToken = apiHandlerForAccessToken;
         this.sessions = sessions;
-        this.users = users;
+        this.userBackendFactory = userBackendFactory;
         this.userHandlerFactory = userHandlerFactory;
     }
 
     /** Returns the API handler with the sender's permissions, or empty if the request is not authenticated. */
     Optional<ConsoleApiHandler> authenticate(HttpExchange exchange) {
         if (requiresLogin.getAsBoolean()) {
-            return sessions.of(exchange).map(LoginSessionStore.Session::api);
+            return sessions.findSession(exchange).map(LoginSessionStore.Session::api);
         }
-        return tokenAuthenticator.accepts(exchange) ? Optional.of(tokenHandler) : Optional.empty();
+        return tokenAuthenticator.accepts(exchange) ? Optional.of(apiHandlerForAccessToken) : Optional.empty();
     }
 
     /** Returns the 401 response, which says whether a login or the token is required. */
@@ -77,7 +77,7 @@ final class ConsoleAuthenticator {
         if (user.isEmpty() || secret.isEmpty()) {
             return JsonResponse.error(400, "a user name and a secret are required");
         }
-        ConsoleBackend backend = users.forUser(user, secret);
+        ConsoleBackend backend = userBackendFactory.forUser(user, secret);
         try {
             var caller = backend.queryRunner().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
@@ -94,7 +94,7 @@ final class ConsoleAuthenticator {
     }
 
     JsonResponse logOut(HttpExchange exchange) {
-        sessions.of(exchange).ifPresent(session -> sessions.endSession(exchange, session));
+        sessions.findSession(exchange).ifPresent(session -> sessions.endSession(exchange, session));
         return new JsonResponse(200, JsonDocuments.newObject());
     }
 }

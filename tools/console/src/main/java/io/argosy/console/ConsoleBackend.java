@@ -3,7 +3,7 @@ package io.argosy.console;
 import io.argosy.admin.ClusterConnectionConfig;
 
 /** Runs queries and changes on the cluster for one identity: the console itself or a logged-in user. */
-public record ConsoleBackend(ClusterQueryRunner queryRunner, ClusterChangeRunner changes) {
+public record ConsoleBackend(ClusterQueryRunner queryRunner, ClusterChangeRunner changeRunner) {
 
     public static ConsoleBackend of(ClusterConnectionConfig cluster) {
         return new ConsoleBackend(ClusterQueryRunner.of(cluster), ClusterChangeRunner.of(cluster));

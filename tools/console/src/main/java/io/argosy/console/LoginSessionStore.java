@@ -65,7 +65,7 @@ final class LoginSessionStore {
     }
 
     /** Returns the request's session and refreshes its idle timer. Empty if there is no session or it has expired. */
-    Optional<Session> of(HttpExchange exchange) {
+    Optional<Session> findSession(HttpExchange exchange) {
         long nowMillis = clock.millis();
         String key = AccessTokenAuthenticator.header(exchange);
         return cookies(exchange)

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 /** Serves the console's message search and message trace pages. */
 final class MessagePageHandler {
 
-    private static final int SKIP_MAX = 100_000;
+    private static final int SKIPPED_MESSAGES_MAX = 100_000;
 
     private final ClusterQueryRunner queryRunner;
 
@@ -43,7 +43,8 @@ final class MessagePageHandler {
             return;
         }
         snapshot.topic(topic)
-                .ifPresent(found -> response.put("type", found.row().type()));
+                .ifPresent(found ->
+                        response.put("type", found.firstBrokerGroupRow().type()));
         int skip = skipCount(query);
         var filter = FindMessagesRequest.newBuilder()
                 .setTopic(topic)
@@ -88,7 +89,7 @@ final class MessagePageHandler {
      * shown, because they share a timestamp with the previous page's last message.
      */
     private static int skipCount(Map<String, String> query) {
-        return Math.min(PagedListJson.parseNumber(query.getOrDefault("skip", "0")), SKIP_MAX);
+        return Math.min(PagedListJson.parseNumber(query.getOrDefault("skip", "0")), SKIPPED_MESSAGES_MAX);
     }
 
     void addTrace(ObjectNode response, String id) {

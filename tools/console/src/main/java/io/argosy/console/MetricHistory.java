@@ -20,17 +20,17 @@ final class MetricHistory {
         }
     }
 
-    private final Ring fineRing = new Ring(ChartRange.TWO_HOURS);
-    private final Ring coarseRing = new Ring(ChartRange.DAY);
+    private final Ring highResolutionSamples = new Ring(ChartRange.TWO_HOURS);
+    private final Ring lowResolutionSamples = new Ring(ChartRange.DAY);
 
     void add(long nowMillis, double value) {
-        fineRing.add(nowMillis, value);
-        coarseRing.add(nowMillis, value);
+        highResolutionSamples.add(nowMillis, value);
+        lowResolutionSamples.add(nowMillis, value);
     }
 
     /** Appends the values up to now, oldest first, with null for intervals without a measurement. */
     void writeTo(ArrayNode values, long nowMillis, ChartRange span) {
-        Ring ring = span == ChartRange.DAY ? coarseRing : fineRing;
+        Ring ring = span == ChartRange.DAY ? lowResolutionSamples : highResolutionSamples;
         long last = nowMillis / span.stepMillis;
         for (long step = last - span.steps + 1; step <= last; step++) {
             float value = ring.valueAt(step);

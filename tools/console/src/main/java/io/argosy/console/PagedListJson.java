@@ -57,7 +57,7 @@ final class PagedListJson {
         return switch (query.getOrDefault("sort", "")) {
             case "name" -> byName;
             case "stored" ->
-                Comparator.<TopicSummary>comparingLong(topic -> topic.row()
+                Comparator.<TopicSummary>comparingLong(topic -> topic.firstBrokerGroupRow()
                                 .usageAcrossBrokerGroups()
                                 .storedBytes()
                                 .orElse(0L))
@@ -65,7 +65,7 @@ final class PagedListJson {
                         .reversed()
                         .thenComparing(byName);
             case "unread" ->
-                Comparator.<TopicSummary>comparingLong(topic -> topic.row()
+                Comparator.<TopicSummary>comparingLong(topic -> topic.firstBrokerGroupRow()
                                 .usageAcrossBrokerGroups()
                                 .unreadBytes()
                                 .orElse(0L))
@@ -101,12 +101,16 @@ final class PagedListJson {
         ObjectNode node = JsonDocuments.newObject()
                 .put("name", topic.name())
                 .put("queues", topic.queues())
-                .put("type", topic.row().type())
-                .put("retentionMillis", topic.row().topic().settings().getRetentionMillis())
-                .put("reserveBytes", topic.row().topic().settings().getReserveBytes());
-        TopicUsage.JSON_FIELDS.addTo(node, topic.row().usageAcrossBrokerGroups());
-        put(node, "messages", topic.messages());
-        put(node, "rate", topic.writeRate());
+                .put("type", topic.firstBrokerGroupRow().type())
+                .put(
+                        "retentionMillis",
+                        topic.firstBrokerGroupRow().topic().settings().getRetentionMillis())
+                .put(
+                        "reserveBytes",
+                        topic.firstBrokerGroupRow().topic().settings().getReserveBytes());
+        TopicUsage.JSON_FIELDS.addTo(node, topic.firstBrokerGroupRow().usageAcrossBrokerGroups());
+        putValueOrNull(node, "messages", topic.messages());
+        putValueOrNull(node, "rate", topic.writeRate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         topic.history().writeTo(node.putArray("past"), nowMillis, MetricHistory.ChartRange.DAY);
         return node;
@@ -135,11 +139,12 @@ final class PagedListJson {
             List.of("lag", "lagSeconds", "inFlight", "pendingRetries", "clients")
                     .forEach(node::putNull);
         }
-        put(node, "deadLetters", group.deadLetters());
-        put(node, "taking", measurements.consumeRate());
-        put(node, "arriving", measurements.arrivalRate());
-        put(node, "etaSeconds", measurements.secondsUntilCaughtUp());
-        put(node, "lateInSeconds", measurements.secondsUntilLagging(AlertThreshold.GROUP_LAG_SECONDS.value()));
+        putValueOrNull(node, "deadLetters", group.deadLetters());
+        putValueOrNull(node, "taking", measurements.consumeRate());
+        putValueOrNull(node, "arriving", measurements.arrivalRate());
+        putValueOrNull(node, "etaSeconds", measurements.secondsUntilCaughtUp());
+        putValueOrNull(
+                node, "lateInSeconds", measurements.secondsUntilLagging(AlertThreshold.GROUP_LAG_SECONDS.value()));
         node.put("lateSeconds", AlertThreshold.GROUP_LAG_SECONDS.value());
         group.topics().forEach(node.putArray("topics")::add);
         group.brokerGroups().forEach(node.putArray("brokerGroups")::add);
@@ -152,29 +157,29 @@ final class PagedListJson {
                 .put("all", deadLetters.total())
                 .put("failedAgain", deadLetters.failedAfterRedriveCount())
                 .put("moreFailedAgain", deadLetters.failedAfterRedriveIsLowerBound());
-        put(node, "deadLetters", deadLetters.pendingRedriveCount());
+        putValueOrNull(node, "deadLetters", deadLetters.pendingRedriveCount());
         deadLetters.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         return node;
     }
 
     /** Counts critical, lagging, paused and unknown consumer groups, because the browser receives only one page. */
     static void putStateCounts(ObjectNode node, List<GroupSummary> groups) {
-        node.put("wrong", count(groups, ConsumerGroupHealth::isCritical))
-                .put("late", count(groups, ConsumerGroupHealth::isLagging))
-                .put("paused", count(groups, ConsumerGroupHealth.PAUSED::equals))
-                .put("unknown", count(groups, ConsumerGroupHealth.UNKNOWN::equals));
+        node.put("wrong", countMatchingGroups(groups, ConsumerGroupHealth::isCritical))
+                .put("late", countMatchingGroups(groups, ConsumerGroupHealth::isLagging))
+                .put("paused", countMatchingGroups(groups, ConsumerGroupHealth.PAUSED::equals))
+                .put("unknown", countMatchingGroups(groups, ConsumerGroupHealth.UNKNOWN::equals));
     }
 
-    private static long count(List<GroupSummary> groups, Predicate<ConsumerGroupHealth> which) {
+    private static long countMatchingGroups(List<GroupSummary> groups, Predicate<ConsumerGroupHealth> which) {
         return groups.stream().map(GroupSummary::state).filter(which).count();
     }
 
     /** Adds the value, or null if it is unknown, so that it cannot be mistaken for 0. */
-    static void put(ObjectNode node, String field, OptionalDouble value) {
+    static void putValueOrNull(ObjectNode node, String field, OptionalDouble value) {
         value.ifPresentOrElse(known -> node.put(field, known), () -> node.putNull(field));
     }
 
-    static void put(ObjectNode node, String field, OptionalLong value) {
+    static void putValueOrNull(ObjectNode node, String field, OptionalLong value) {
         value.ifPresentOrElse(known -> node.put(field, known), () -> node.putNull(field));
     }
 }

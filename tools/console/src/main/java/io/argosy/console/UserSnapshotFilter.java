@@ -19,16 +19,16 @@ import java.util.stream.Collectors;
 final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
 
     private final ClusterPoller poller;
-    private final CachedQuery<DescribeCluster.Result> cluster;
-    private final CachedQuery<ListResult<ListTopics.Row>> topics;
-    private final CachedQuery<ListResult<GroupStatsSample>> groups;
+    private final CachedQuery<DescribeCluster.Result> clusterQuery;
+    private final CachedQuery<ListResult<ListTopics.Row>> topicsQuery;
+    private final CachedQuery<ListResult<GroupStatsSample>> groupsQuery;
 
     /** @param reader runs queries as the user */
     UserSnapshotFilter(ClusterPoller poller, ClusterQueryRunner reader, LongSupplier nanoClock) {
         this.poller = poller;
-        this.cluster = new CachedQuery<>(reader, ClusterPoller.STATUS_QUERY, nanoClock);
-        this.topics = new CachedQuery<>(reader, new ListTopics(), nanoClock);
-        this.groups = new CachedQuery<>(reader, new ListGroups(), nanoClock);
+        this.clusterQuery = new CachedQuery<>(reader, ClusterPoller.STATUS_QUERY, nanoClock);
+        this.topicsQuery = new CachedQuery<>(reader, new ListTopics(), nanoClock);
+        this.groupsQuery = new CachedQuery<>(reader, new ListGroups(), nanoClock);
     }
 
     @Override
@@ -43,9 +43,11 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
         }
         try {
             return all.restrictedTo(
-                    CachedClusterSnapshot.Status.of(cluster.get()),
-                    topics.get().items(),
-                    groups.get().items().stream().map(GroupStatsSample::name).collect(Collectors.toSet()));
+                    CachedClusterSnapshot.Status.of(clusterQuery.get()),
+                    topicsQuery.get().items(),
+                    groupsQuery.get().items().stream()
+                            .map(GroupStatsSample::name)
+                            .collect(Collectors.toSet()));
         } catch (CommandFailure e) {
             return CachedClusterSnapshot.EMPTY.withStaleReason(e.getMessage(), false);
         }

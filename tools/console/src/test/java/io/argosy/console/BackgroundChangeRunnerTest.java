@@ -31,13 +31,13 @@ final class BackgroundChangeRunnerTest {
     }
 
     @Test
-    void eachUserMayOccupyOnlyHalfOfTheFreeSlots() {
+    void eachUserIsLimitedToHalfOfTheRemainingConcurrentChanges() {
         assertThat(occupySlots("anna")).isEqualTo(8);
         assertThat(occupySlots("ben")).isEqualTo(4);
     }
 
     @Test
-    void consoleWithoutLoginsCanOccupyAndReleaseAllSlots() {
+    void perUserConcurrencyLimitDoesNotApplyWhenLoginIsDisabled() {
         assertThat(occupySlots("")).isEqualTo(16);
 
         ChangeOutput done = new ChangeOutput(0, "", "");

@@ -87,7 +87,7 @@ class ClusterPollerTest {
         accessModeOutput = new ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
         assertThat(poller.snapshot().clusterStatus()).isEmpty();
-        assertThat(poller.snapshot().problem()).hasValue("no broker answers");
+        assertThat(poller.snapshot().lastPollError()).hasValue("no broker answers");
 
         accessModeOutput = new ChangeOutput(0, "{\"access\": \"on\"}", "");
         poller.poll();
@@ -96,7 +96,7 @@ class ClusterPollerTest {
 
         accessModeOutput = new ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
-        assertThat(poller.snapshot().problem()).isEmpty();
+        assertThat(poller.snapshot().lastPollError()).isEmpty();
         assertThat(poller.requiresLogin()).isTrue();
     }
 
@@ -149,7 +149,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void ratesCoverSubscribedTopicsOrOnlyTheSelectedTopic() {
+    void consumeRateIsSummedOnTheGroupPageAndPerTopicOnTheTopicPage() {
         ObjectNode row = addRow(groups, "billing", "g1").put("clients", 1).put("done", 0);
         ObjectNode orders = addTopic(row, "orders", true);
         ObjectNode refunds = addTopic(row, "refunds", true);
@@ -194,7 +194,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void pendingDeadLettersAreCountedAcrossBrokerGroupsAndOutliveTheirConsumerGroup() {
+    void deadLettersAreSummedOverBrokerGroupsEvenForDeletedConsumerGroups() {
         laggingGroup(1);
         addRow(topics, "%DLQ%billing", "g1").put("messages", 7);
         addRow(deadLetters, "billing", "g1").put("letters", 7).put("waiting", 2);
@@ -310,7 +310,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void pagesListLeaderlessGroupsAndSkipQueriesWithoutBrokers() {
+    void consolePagesListLeaderlessGroupsAndSendNoQueriesWhileBrokersAreDown() {
         laggingGroup(1);
         HealthIssue leaderless = new HealthIssue(HealthIssueKind.NO_LEADER, "g1", "no leader");
         status = new ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");

@@ -33,7 +33,7 @@ final class ConsoleBackendTest {
 
     @Test
     void unexpectedExceptionFailsTheChangeAndKeepsItsWarnings() {
-        ChangeOutput response = backend.changes()
+        ChangeOutput response = backend.changeRunner()
                 .run(
                         (admin, fanOut) -> {
                             fanOut.printNote("warning: first");

@@ -122,7 +122,7 @@ class LoginTest {
     }
 
     @Test
-    void tokenAndWrongSecretAreBothRejected() throws Exception {
+    void consoleTokenCannotReplaceALoginAndAWrongSecretIsRejected() throws Exception {
         assertThat(get("/api/topics", token, "").statusCode()).isEqualTo(401);
 
         HttpResponse<String> wrong = post("/api/login", LOGIN_BODY.replace("right", "wrong"), "login", "");

@@ -173,13 +173,13 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void browsingCommandsAreNotListedAsDisconnectedClients() throws Exception {
+    void clientListOmitsFinishedCliCommandsThatOnlyBrowsedMessages() throws Exception {
         assertThat(json(get("/api/clients")).path("items").findValuesAsText("name"))
                 .containsExactly("looks", "shop");
     }
 
     @Test
-    void worstIssueComesFirstAndNamesStayPlainText() throws Exception {
+    void overviewListsTheWorstIssueFirstAndTreatsHtmlInNamesAsText() throws Exception {
         JsonNode overview = json(get("/api/overview"));
 
         assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_CONSUMER", "LETTERS");

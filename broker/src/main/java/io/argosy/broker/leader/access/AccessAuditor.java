@@ -39,7 +39,7 @@ public final class AccessAuditor {
     private record EventKey(String caller, String description) {}
 
     /** Signals that the hourly limit was just reached, which is itself an audit event. */
-    private static final int LIMIT_REACHED = -1;
+    private static final int RESULT_EVENT_LIMIT_REACHED = -1;
 
     /**
      * The audit events of one kind from the last hour, with their times and a count per caller. Used for deduplication
@@ -56,7 +56,7 @@ public final class AccessAuditor {
          *
          * @return the caller's number of events in the last hour, if the event is accepted. A result of 0 means that
          *     the event is a duplicate or exceeds a limit, and must be dropped. The first event over the limit for all
-         *     callers together gets {@link #LIMIT_REACHED} instead of 0.
+         *     callers together gets {@link #RESULT_EVENT_LIMIT_REACHED} instead of 0.
          */
         int add(EventKey note, long millis) {
             if (Math.abs(millis - lastCleanupMillis) >= CLEANUP_INTERVAL.toMillis()) {
@@ -72,7 +72,7 @@ public final class AccessAuditor {
                         .filter(last -> millis - last < REPEAT_INTERVAL.toMillis())
                         .isEmpty();
                 limitReachedMillis = isNews ? Optional.of(millis) : limitReachedMillis;
-                return isNews ? LIMIT_REACHED : 0;
+                return isNews ? RESULT_EVENT_LIMIT_REACHED : 0;
             }
             millisByEvent.put(note, millis);
             countsByCaller.put(note.caller, count + 1);
@@ -139,7 +139,7 @@ public final class AccessAuditor {
     }
 
     /** Records a remoting client's message read, denied request or failed login. */
-    public void recordRemoting(RemotingAuditLog.Event event) {
+    public void recordRemotingEvent(RemotingAuditLog.Event event) {
         PassedOnBy by = PassedOnBy.newBuilder()
                 .setUser(event.user())
                 .setAddress(event.address())
@@ -152,7 +152,7 @@ public final class AccessAuditor {
     }
 
     /** Records a failure to authenticate with the cluster secret on a server-to-server port. */
-    public void recordSecretFailure(String address, String reason) {
+    public void recordClusterSecretAuthFailure(String address, String reason) {
         emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", reason);
     }
 
@@ -166,7 +166,7 @@ public final class AccessAuditor {
                     .add(new EventKey(caller, action + ' ' + resource), now);
         }
         ChangeNote.Builder note = ChangeNote.newBuilder().setKind(kind).setBy(by);
-        if (count == LIMIT_REACHED) {
+        if (count == RESULT_EVENT_LIMIT_REACHED) {
             sink.accept(note.setAction("leave out notes")
                     .setDetails("there were " + EVENTS_MAX
                             + " of this kind within the hour at this broker: this one and others are not"

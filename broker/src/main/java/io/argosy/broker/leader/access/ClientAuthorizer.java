@@ -52,7 +52,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     private final ClusterSecret secret;
     private final LongSupplier nanoClock;
-    private final MissingPermissionTracker missing;
+    private final MissingPermissionTracker missingPermissionTracker;
     private volatile AccessTable table = AccessTable.NONE;
     private volatile List<String> resourcesManagedByAllUsers = List.of();
 
@@ -65,7 +65,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     public ClientAuthorizer(ClusterSecret secret, InstantSource clock, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.secret = secret;
-        this.missing = new MissingPermissionTracker(clock);
+        this.missingPermissionTracker = new MissingPermissionTracker(clock);
     }
 
     /** Sets which clients may connect while access control is off or in log-only mode. */
@@ -82,7 +82,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * Denies all client requests until {@code known} returns true. This protects a new broker group that has not yet
      * copied the cluster's users and permissions, and would otherwise allow everything.
      */
-    public void denyUntil(BooleanSupplier known) {
+    public void denyAllUntilSettingsSynced(BooleanSupplier known) {
         settingsSynced = known;
     }
 
@@ -116,13 +116,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                     e);
             return;
         }
-        missing.setAccessTable(next);
+        missingPermissionTracker.setAccessTable(next);
         table = next;
         log.info(
                 "users and permissions version={} home={} access={}",
                 settings.version().version(),
                 settings.version().ownerGroup(),
-                next.isAccessControlOff() ? "off" : next.isLogOnly() ? "log" : "on");
+                next.isAccessControlOff() ? "off" : next.isAuthorizationLogOnly() ? "log" : "on");
         if (!next.canVerifySignatures()) {
             log.error("no user can be authenticated: the cluster secret was changed without 'argosy cluster rekey'");
         }
@@ -149,7 +149,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * access control is off, because access control may be turned on before the request completes.
      */
     public AuthenticationResult identify(ClientHeaders headers) {
-        return blockIfAnonymous(table.identify(headers), headers.remote());
+        return blockIfAnonymous(table.identifyCaller(headers), headers.fromRemoteHost());
     }
 
     /**
@@ -174,34 +174,36 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                 key.equals(AuthenticationResult.NONE) && !connection.user().isEmpty()
                         ? table.identifyByCertificate(connection.user(), connection.certificateIssuedMillis())
                         : key;
-        return remoteDenial(blockIfAnonymous(identity, true)).map(BrokerError::text);
+        return anonymousRemoteAccessError(blockIfAnonymous(identity, true)).map(BrokerError::text);
     }
 
-    private Optional<BrokerError> remoteDenial(AuthenticationResult identity) {
+    private Optional<BrokerError> anonymousRemoteAccessError(AuthenticationResult identity) {
         return identity.isRemoteAccessDenied()
                 ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.denialText(trustsLocalAddresses())))
                 : Optional.empty();
     }
 
     /** Rejects an anonymous client if {@link OpenTo} requires a user. Verifies the signature only in that case. */
-    private Optional<BrokerError> remoteDenial(
+    private Optional<BrokerError> anonymousRemoteAccessError(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
-        return openTo.requiresUser(headers.remote()) ? remoteDenial(identity.apply(headers)) : Optional.empty();
+        return openTo.requiresUser(headers.fromRemoteHost())
+                ? anonymousRemoteAccessError(identity.apply(headers))
+                : Optional.empty();
     }
 
     @Override
-    public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
+    public AuthenticationResult authenticate(String accessKey, ByteString signed, String signature, boolean operator) {
         AccessTable now = table;
-        AuthenticationResult identity = now.identify(accessKey, signed.toByteArray(), signature);
+        AuthenticationResult identity = now.identifyCaller(accessKey, signed.toByteArray(), signature);
         // While access control is off or only logs violations, a client with a wrong access key is treated as anonymous
         // instead of being rejected, so that its application keeps working.
-        return identity.isAuthenticated() || operator || !(now.isAccessControlOff() || now.isLogOnly())
+        return identity.isAuthenticated() || operator || !(now.isAccessControlOff() || now.isAuthorizationLogOnly())
                 ? identity
                 : AuthenticationResult.NONE;
     }
 
     @Override
-    public boolean authorizesRoutes() {
+    public boolean routeQueriesRequirePermission() {
         return !table.isAccessControlOff();
     }
 
@@ -212,23 +214,23 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * <p>Such a signature has no timestamp and could be replayed. This method is therefore safe in only two cases: the
      * request merely looks up a topic's route, or the calling code verifies that the request matches the signed bytes.
      */
-    public AuthenticationResult identifyRelayed(ClientHeaders headers) {
+    public AuthenticationResult identifyForwardedClient(ClientHeaders headers) {
         return RemotingSignature.of(headers)
                 .map(remoting -> blockIfAnonymous(
-                        table.identify(remoting.accessKey(), remoting.signedBytes(), remoting.signature()),
-                        headers.remote()))
+                        table.identifyCaller(remoting.accessKey(), remoting.signedBytes(), remoting.signature()),
+                        headers.fromRemoteHost()))
                 .orElseGet(() -> identify(headers));
     }
 
     @Override
     public boolean isUserAllowed(String user) {
         AccessTable now = table;
-        return now.isAccessControlOff() || now.isLogOnly() || now.isActive(user);
+        return now.isAccessControlOff() || now.isAuthorizationLogOnly() || now.isActive(user);
     }
 
     @Override
     public boolean mayManage(String user, String group) {
-        return table.allows(user, AccessPermission.to(Action.MANAGE, Resource.GROUP, group));
+        return table.allows(user, AccessPermission.forAction(Action.MANAGE, Resource.GROUP, group));
     }
 
     @Override
@@ -238,7 +240,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     @Override
     public RemotingAuditLog auditLog() {
-        return missing.auditor()::recordRemoting;
+        return missingPermissionTracker.auditor()::recordRemotingEvent;
     }
 
     @Override
@@ -255,7 +257,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AccessTable now = table;
         return now.isAccessControlOff()
                 ? settingsSynced.getAsBoolean()
-                : now.isLogOnly() || now.allows(user, AccessPermission.to(action, Resource.TOPIC, topic));
+                : now.isAuthorizationLogOnly()
+                        || now.allows(user, AccessPermission.forAction(action, Resource.TOPIC, topic));
     }
 
     @Override
@@ -267,27 +270,28 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         if (now.isAccessControlOff()) {
             return settingsSynced.getAsBoolean();
         }
-        AccessPermission permission = AccessPermission.to(action, resource, name);
+        AccessPermission permission = AccessPermission.forAction(action, resource, name);
         if (now.allows(caller.identity().user(), permission)) {
             return true;
         }
-        missing.add(caller, permission);
-        return now.isLogOnly();
+        missingPermissionTracker.add(caller, permission);
+        return now.isAuthorizationLogOnly();
     }
 
     @Override
-    public BrokerError denial(Caller caller, AccessPermission wanted) {
-        return denial(caller, List.of(AccessPermission.to(wanted.action(), wanted.resource(), wanted.name())));
+    public BrokerError permissionDeniedError(Caller caller, AccessPermission wanted) {
+        return permissionDeniedError(
+                caller, List.of(AccessPermission.forAction(wanted.action(), wanted.resource(), wanted.name())));
     }
 
-    private BrokerError denial(Caller caller, List<AccessPermission> lacking) {
+    private BrokerError permissionDeniedError(Caller caller, List<AccessPermission> lacking) {
         AuthenticationResult identity = caller.identity();
         if (identity.isRemoteAccessDenied()) {
-            return remoteDenial(identity).orElseThrow();
+            return anonymousRemoteAccessError(identity).orElseThrow();
         }
         AccessTable now = table;
         if (now.isAccessControlOff()) {
-            return notSyncedError();
+            return settingsNotSyncedError();
         }
         if (!now.isActive(identity.user())) {
             return unauthenticatedError(identity);
@@ -301,7 +305,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                         + "'");
     }
 
-    private static BrokerError notSyncedError() {
+    private static BrokerError settingsNotSyncedError() {
         return new BrokerError(
                 ErrorCode.HA_NOT_AVAILABLE,
                 "this broker group is new and has not received the users of the cluster yet; see the"
@@ -320,7 +324,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     /** Returns an error unless the client may use the consumer group and the topics that it declares. */
     public Optional<BrokerError> authorizationError(ClientHeaders headers, String address, AccessClaim claim) {
         AccessTable now = table;
-        Optional<BrokerError> denied = remoteDenial(headers, this::identify);
+        Optional<BrokerError> denied = anonymousRemoteAccessError(headers, this::identify);
         if (denied.isPresent() || now.isAccessControlOff()) {
             return denied;
         }
@@ -329,18 +333,21 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         // Admin tools name a special consumer group when they only browse messages. Browsing needs no permission on
         // that group, although receiving messages or committing offsets does.
         if (!claim.group().isEmpty() && !ResourceNames.isToolConsumerGroup(claim.group())) {
-            wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
+            wanted.add(AccessPermission.forAction(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
-        claim.readTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
-        claim.writeTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
+        claim.readTopics()
+                .forEach(topic -> wanted.add(AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, topic)));
+        claim.writeTopics()
+                .forEach(topic -> wanted.add(AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, topic)));
         // Check every permission, so that the operator sees all missing ones at once.
         List<AccessPermission> lacking = wanted.stream()
                 .filter(permission -> !allows(caller, permission.action(), permission.resource(), permission.name()))
                 .toList();
-        if (lacking.isEmpty() && (now.isLogOnly() || caller.identity().isAuthenticated())) {
+        if (lacking.isEmpty()
+                && (now.isAuthorizationLogOnly() || caller.identity().isAuthenticated())) {
             return Optional.empty();
         }
-        return Optional.of(denial(caller, lacking));
+        return Optional.of(permissionDeniedError(caller, lacking));
     }
 
     /**
@@ -352,23 +359,23 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public Optional<BrokerError> routeLookupError(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
-        Optional<BrokerError> denied = remoteDenial(headers, this::identifyRelayed);
-        if (denied.isPresent() || now.isAccessControlOff() || now.isLogOnly()) {
+        Optional<BrokerError> denied = anonymousRemoteAccessError(headers, this::identifyForwardedClient);
+        if (denied.isPresent() || now.isAccessControlOff() || now.isAuthorizationLogOnly()) {
             return denied;
         }
-        Caller caller = new Session(headers.clientId(), identifyRelayed(headers), address);
+        Caller caller = new Session(headers.clientId(), identifyForwardedClient(headers), address);
         String user = caller.identity().user();
         if (Arrays.stream(Action.values())
-                .anyMatch(action -> now.allows(user, AccessPermission.to(action, Resource.TOPIC, topic)))) {
+                .anyMatch(action -> now.allows(user, AccessPermission.forAction(action, Resource.TOPIC, topic)))) {
             return Optional.empty();
         }
-        AccessPermission read = AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic);
+        AccessPermission read = AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, topic);
         if (!now.isActive(user) || ResourceNames.isDlqTopic(topic)) {
-            missing.add(caller, read);
-            return Optional.of(denial(caller, List.of(read)));
+            missingPermissionTracker.add(caller, read);
+            return Optional.of(permissionDeniedError(caller, List.of(read)));
         }
-        missing.recordRouteLookup(caller, read);
-        AccessPermission write = AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic);
+        missingPermissionTracker.recordRouteLookup(caller, read);
+        AccessPermission write = AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, topic);
         String grant = "'argosy acl grant " + user + " ";
         return Optional.of(new BrokerError(
                 ErrorCode.FORBIDDEN,
@@ -380,13 +387,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     /** Returns an error if every operation would be denied. Call this before allocating state for the client. */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
         if (identity.isRemoteAccessDenied()) {
-            return remoteDenial(identity);
+            return anonymousRemoteAccessError(identity);
         }
         AccessTable now = table;
         if (now.isAccessControlOff()) {
-            return settingsSynced.getAsBoolean() ? Optional.empty() : Optional.of(notSyncedError());
+            return settingsSynced.getAsBoolean() ? Optional.empty() : Optional.of(settingsNotSyncedError());
         }
-        return now.isLogOnly() || now.isActive(identity.user())
+        return now.isAuthorizationLogOnly() || now.isActive(identity.user())
                 ? Optional.empty()
                 : Optional.of(unauthenticatedError(identity));
     }
@@ -402,8 +409,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /** Returns the tracker that records which permissions this replica's clients needed but did not have. */
-    public MissingPermissionTracker missing() {
-        return missing;
+    public MissingPermissionTracker missingPermissionTracker() {
+        return missingPermissionTracker;
     }
 
     private record Session(String clientId, AuthenticationResult identity, String address) implements Caller {}

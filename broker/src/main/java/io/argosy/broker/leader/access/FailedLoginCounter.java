@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 public final class FailedLoginCounter {
 
-    static final int ADVICE_THRESHOLD = 5;
+    static final int FAILURES_BEFORE_SHOWING_HINT = 5;
 
     /** The maximum number of (host, user) pairs whose failed logins are counted. The oldest pair is evicted first. */
     private static final int ENTRIES_MAX = 1_000;
@@ -23,15 +23,15 @@ public final class FailedLoginCounter {
         }
     };
 
-    /** Records a failed login, and returns advice for the user after more than {@link #ADVICE_THRESHOLD} consecutive failures. */
+    /** Records a failed login, and returns advice for the user after more than {@link #FAILURES_BEFORE_SHOWING_HINT} consecutive failures. */
     public synchronized Optional<String> onFailure(String host, String user) {
         String key = key(host, user);
         Integer before = failureCounts.remove(key);
-        int now = Math.min(ADVICE_THRESHOLD, before == null ? 0 : before) + 1;
+        int now = Math.min(FAILURES_BEFORE_SHOWING_HINT, before == null ? 0 : before) + 1;
         failureCounts.put(key, now);
-        return now <= ADVICE_THRESHOLD
+        return now <= FAILURES_BEFORE_SHOWING_HINT
                 ? Optional.empty()
-                : Optional.of("authentication of user '" + user + "' failed again after " + ADVICE_THRESHOLD
+                : Optional.of("authentication of user '" + user + "' failed again after " + FAILURES_BEFORE_SHOWING_HINT
                         + " consecutive wrong secrets; a superuser can generate a new secret with 'argosy user secret "
                         + user + "'");
     }

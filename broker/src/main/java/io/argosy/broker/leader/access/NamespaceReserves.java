@@ -41,6 +41,6 @@ public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits)
 
     /** Returns the limit of the topic's namespace, or {@link TopicReserve#UNLIMITED} if there is none. */
     public long limitBytes(String topic) {
-        return limits.getOrDefault(namespaces.of(topic), TopicReserve.UNLIMITED);
+        return limits.getOrDefault(namespaces.isolatedNamespaceOf(topic), TopicReserve.UNLIMITED);
     }
 }

@@ -68,15 +68,15 @@ final class ArchiveSession {
     private final OverwriteCheck overwrites;
 
     private Phase phase;
-    private Optional<OpenJournal> open = Optional.empty();
-    private Optional<ChunkPipeline> chunks = Optional.empty();
+    private Optional<OpenJournal> openJournal = Optional.empty();
+    private Optional<ChunkPipeline> chunkPipeline = Optional.empty();
 
     /** The newest state of the journal that is known to be consistent with the local Raft log. */
     private Optional<JournalHead> journalHead = Optional.empty();
 
     private BackupProgress progress;
-    private long journalAccessNanos;
-    private Optional<ReplaceClusterSettings> archivedUsers = Optional.empty();
+    private long lastJournalAccessNanos;
+    private Optional<ReplaceClusterSettings> lastArchivedUserSettings = Optional.empty();
     private Optional<String> divergenceReason = Optional.empty();
 
     /**
@@ -91,7 +91,7 @@ final class ArchiveSession {
         this.context = context;
         this.initialState = initialState;
         this.progress = initialState.progress();
-        this.starter = new TimelineStarter(context, initialState, this::onSealed);
+        this.starter = new TimelineStarter(context, initialState, this::onJournalSealed);
         this.reporter = initialState.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
         this.journalTask = new TaskSlot(context);
         this.leaderCheckTask = new TaskSlot(context);
@@ -109,16 +109,17 @@ final class ArchiveSession {
 
     void startDueTasks() {
         if (phase != Phase.SEALED && context.dependencies.fence().mode() == BackupState.Mode.TAKEN_OVER) {
-            onSealed();
+            onJournalSealed();
         }
         switch (phase) {
             case DISABLED -> starter.watchForTakeOver();
-            case CHOOSING -> starter.advance();
+            case CHOOSING -> starter.runNextStepIfReady();
             case OPENING -> openJournal();
             case CHECKING -> checkJournal();
-            case ARCHIVING -> advanceArchiving(open.orElseThrow(), chunks.orElseThrow());
+            case ARCHIVING -> advanceArchiving(openJournal.orElseThrow(), chunkPipeline.orElseThrow());
             case SEALED -> reporter.orElseThrow().reportIfDue(progress, true);
-            case DIVERGED -> open.ifPresentOrElse(parts -> pollForSeal(parts.writer), this::pollForJournal);
+            case DIVERGED ->
+                openJournal.ifPresentOrElse(parts -> pollForStandbyTakeOver(parts.writer), this::pollForJournal);
             case LOST -> {}
         }
         status = currentStatus();
@@ -126,7 +127,7 @@ final class ArchiveSession {
 
     void close() {
         context.close();
-        open.ifPresent(parts -> parts.checkpoints.abandon());
+        openJournal.ifPresent(parts -> parts.checkpoints.abandon());
     }
 
     /** Returns whether the store has lost the journal that this session wrote. A new session must then replace it. */
@@ -143,14 +144,14 @@ final class ArchiveSession {
     /** Polls for a journal that the store did not have, for example because its directory was not mounted yet. */
     private void pollForJournal() {
         if (journalTask.isReady() && isJournalPollDue()) {
-            journalAccessNanos = context.nowNanos();
+            lastJournalAccessNanos = context.nowNanos();
             openJournal();
         }
     }
 
     private boolean isJournalPollDue() {
         return context.hasElapsed(
-                journalAccessNanos, context.environment.config().interval());
+                lastJournalAccessNanos, context.environment.config().interval());
     }
 
     /** Runs on the I/O executor, and returns the step that the event loop must run next. */
@@ -162,16 +163,16 @@ final class ArchiveSession {
         try {
             resumed = archive.resumeWriter(timeline.id(), owner);
         } catch (ExpiredTimelineException e) {
-            return this::onSealed;
+            return this::onJournalSealed;
         }
-        if (resumed.isEmpty() && initialState.progress().recordNumber() > 0) {
+        if (resumed.isEmpty() && initialState.progress().lastJournalRecordNumber() > 0) {
             return () -> stop("the store has no journal of timeline " + timeline.id()
                     + ". If its directory is not mounted, mount it. If backup.url is wrong, correct it and restart the"
                     + " broker. If the backup is lost, run 'argosy backup reset'");
         }
         long inheritedIndex = initialState.progress().archivedIndex();
         if (resumed.isEmpty()) {
-            starter.readOwners().requireOwnership();
+            starter.readStoreOwners().requireOwnership();
         }
         JournalWriter writer;
         if (resumed.isPresent()) {
@@ -187,7 +188,7 @@ final class ArchiveSession {
             writer = archive.openWriter(timeline.id(), owner, context.trimPosition(), context.nowMillis());
         }
         return () -> {
-            open = Optional.of(new OpenJournal(
+            openJournal = Optional.of(new OpenJournal(
                     writer, new CheckpointUploader(context, writer), new BackupMaintenance(context, archive, writer)));
             divergenceReason = Optional.empty();
             phase = Phase.CHECKING;
@@ -198,23 +199,24 @@ final class ArchiveSession {
         if (!journalTask.isReady()) {
             return;
         }
-        JournalHead head = open.orElseThrow().writer.head();
+        JournalHead head = openJournal.orElseThrow().writer.head();
         if (isFenced(head)) {
-            onSealed();
+            onJournalSealed();
         } else if (head.seal().isPresent()) {
             // An operator's backup reset has closed this journal to writes. If the reset was run on this broker group,
             // this session ends as soon as the reset command is applied. If the session is still running after that,
             // the reset came from a copy of this broker group.
-            afterLeaderCheck(committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
-        } else if (head.recordNumber() < progress.recordNumber()) {
-            onDiverged("the journal ends at record " + head.recordNumber() + ", but record " + progress.recordNumber()
-                    + " was written: the store has lost objects");
+            runAfterLeadershipConfirmed(
+                    committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
+        } else if (head.recordNumber() < progress.lastJournalRecordNumber()) {
+            onDiverged("the journal ends at record " + head.recordNumber() + ", but record "
+                    + progress.lastJournalRecordNumber() + " was written: the store has lost objects");
         } else {
             // Check that this broker group wrote the backup's journal. The journal was
             // read before the commit index is confirmed here, so its last log entry must not be above that index.
-            afterLeaderCheck(committedIndex -> journalTask.run(
+            runAfterLeadershipConfirmed(committedIndex -> journalTask.run(
                     "compare the journal with the log",
-                    () -> matchesLog(head.lastPosition(), committedIndex),
+                    () -> isCommittedInLocalLog(head.lastPosition(), committedIndex),
                     matches -> {
                         if (matches) {
                             resumeAfter(head);
@@ -236,9 +238,9 @@ final class ArchiveSession {
      * Polls the backup's journal to detect that a standby cluster has taken over, after which this broker group must
      * reject clients. Used when uploads have stopped because the backup no longer matches the local log.
      */
-    private void pollForSeal(JournalWriter writer) {
+    private void pollForStandbyTakeOver(JournalWriter writer) {
         if (journalTask.isReady() && writer.head().seal().isEmpty() && isJournalPollDue()) {
-            journalAccessNanos = context.nowNanos();
+            lastJournalAccessNanos = context.nowNanos();
             journalTask.run(
                     "read the journal",
                     () -> {
@@ -250,18 +252,18 @@ final class ArchiveSession {
                     },
                     fenced -> {
                         if (fenced) {
-                            onSealed();
+                            onJournalSealed();
                         }
                     });
         }
     }
 
-    private void afterLeaderCheck(Consumer<Long> action) {
+    private void runAfterLeadershipConfirmed(Consumer<Long> action) {
         journalTask.await("confirm the leadership", context.confirmLeadership(), action);
     }
 
     /** Returns whether the backup's last entry is committed in the local Raft log. Runs on the I/O executor. */
-    private boolean matchesLog(LogPosition last, long committedIndex) {
+    private boolean isCommittedInLocalLog(LogPosition last, long committedIndex) {
         if (last.index() > committedIndex) {
             return false;
         }
@@ -287,14 +289,16 @@ final class ArchiveSession {
                     head.lastPosition().index());
         }
         updateJournalHead(head);
-        restartChunks();
+        restartChunkPipeline();
         reporter.orElseThrow().markChanged();
         phase = Phase.ARCHIVING;
     }
 
-    private void restartChunks() {
-        chunks = Optional.of(new ChunkPipeline(
-                context, open.orElseThrow().writer, journalHead.orElseThrow().lastPosition()));
+    private void restartChunkPipeline() {
+        chunkPipeline = Optional.of(new ChunkPipeline(
+                context,
+                openJournal.orElseThrow().writer,
+                journalHead.orElseThrow().lastPosition()));
     }
 
     private void updateJournalHead(JournalHead head) {
@@ -313,10 +317,10 @@ final class ArchiveSession {
                         .orElse(0L),
                 head.sizeBytes(),
                 progress.verifiedMillis(),
-                progress.corruption());
+                progress.detectedCorruption());
     }
 
-    private void onSealed() {
+    private void onJournalSealed() {
         log.error("another cluster has taken over the backup, so this broker group stops serving clients");
         reporter = reporter.or(() -> Optional.of(new ProgressReporter(context, RecordBackupProgress.NO_TIMELINE)));
         reporter.orElseThrow().markChanged();
@@ -344,9 +348,9 @@ final class ArchiveSession {
         // checkpoint may reuse objects of an older checkpoint, and those could be among the deleted ones.
         parts.checkpoints.startDueTasks(progress, !parts.maintenance.isExpiring());
         if (parts.checkpoints.isIdle()) {
-            parts.maintenance.startDueTasks(progress, this::onVerified);
+            parts.maintenance.startDueTasks(progress, this::onBackupVerified);
         }
-        parts.maintenance.checkJournalStart(progress, this::onVerified);
+        parts.maintenance.checkOldestJournalRecordExists(progress, this::onBackupVerified);
         if (journalTask.isReady()) {
             writeJournal(parts, pipeline, urgent);
         }
@@ -379,12 +383,12 @@ final class ArchiveSession {
                         parts.maintenance.onExpiryCommitted(cutoffMillis.getAsLong());
                         report.markChanged();
                     });
-        } else if (users.isPresent() && !users.equals(archivedUsers)) {
+        } else if (users.isPresent() && !users.equals(lastArchivedUserSettings)) {
             long index = context.appliedEnd().index();
             commitToJournal(
                     "store the users",
                     () -> writer.commitUserTable(index, users.get().encode(), context.nowMillis()),
-                    () -> archivedUsers = users);
+                    () -> lastArchivedUserSettings = users);
         } else if (needsHandOverMark() && isHandOverUploaded()) {
             commitToJournal(
                     "mark the hand-over", () -> writer.commitHandOverMark(context.nowMillis()), report::markChanged);
@@ -408,14 +412,14 @@ final class ArchiveSession {
                     report.markChanged();
                 }
             });
-        } else if (pipeline.isAtGap()) {
+        } else if (pipeline.mustRecordLogGap()) {
             commitToJournal("record a gap", () -> writer.commitGap(context.trimPosition(), context.nowMillis()), () -> {
-                restartChunks();
+                restartChunkPipeline();
                 report.markChanged();
             });
         } else if (isJournalPollDue()) {
             // Poll the journal even with nothing to write, to notice if another cluster has taken over the backup.
-            long number = progress.recordNumber();
+            long number = progress.lastJournalRecordNumber();
             commitToJournal(
                     "read the journal",
                     () -> writer.refresh().recordNumber() == number ? CommitResult.COMMITTED : CommitResult.CONFLICT,
@@ -430,9 +434,9 @@ final class ArchiveSession {
      *     this session must check first.
      */
     private void commitToJournal(String what, Callable<CommitResult> request, Runnable done) {
-        JournalWriter writer = open.orElseThrow().writer;
-        long number = progress.recordNumber();
-        journalAccessNanos = context.nowNanos();
+        JournalWriter writer = openJournal.orElseThrow().writer;
+        long number = progress.lastJournalRecordNumber();
+        lastJournalAccessNanos = context.nowNanos();
         journalTask.<Runnable>run(
                 what,
                 () -> {
@@ -443,7 +447,7 @@ final class ArchiveSession {
                                 writer.head().recordNumber() == number ? request.call() : CommitResult.CONFLICT;
                         return () -> onCommitted(writer, result, done);
                     } catch (ExpiredTimelineException e) {
-                        return this::onSealed;
+                        return this::onJournalSealed;
                     } catch (LostJournalException e) {
                         log.warn("backup: {} Opening the journal again", e.getMessage());
                         return () -> phase = Phase.LOST;
@@ -461,7 +465,7 @@ final class ArchiveSession {
         }
     }
 
-    private void onVerified(String damage) {
+    private void onBackupVerified(String damage) {
         progress = progress.withVerificationResult(context.nowMillis(), damage);
         reporter.orElseThrow().markChanged();
     }
@@ -492,10 +496,10 @@ final class ArchiveSession {
         Optional<String> stall = divergenceReason
                 .or(starter::problem)
                 .or(journalTask::problem)
-                .or(() -> chunks.flatMap(ChunkPipeline::problem))
+                .or(() -> chunkPipeline.flatMap(ChunkPipeline::problem))
                 .or(overwrites::problem);
         boolean handedOver = isHandOverUploaded() && !needsHandOverMark();
-        Optional<ChunkPipeline> working = chunks.filter(any -> phase != Phase.DIVERGED);
+        Optional<ChunkPipeline> working = chunkPipeline.filter(any -> phase != Phase.DIVERGED);
         long sinceMillis = progress.archivedMillis() == 0 ? initialState.sinceMillis() : progress.archivedMillis();
         return new BackupStatus(
                 progress,
@@ -503,7 +507,8 @@ final class ArchiveSession {
                 working.map(ChunkPipeline::pendingBytes)
                         .orElseGet(() -> ChunkPipeline.estimateBytesAfter(
                                 context.dependencies.raft().status(), progress.archivedIndex())),
-                stall.or(() -> open.flatMap(parts -> parts.checkpoints.problem().or(parts.maintenance::problem))),
+                stall.or(() ->
+                        openJournal.flatMap(parts -> parts.checkpoints.problem().or(parts.maintenance::problem))),
                 stall.isPresent(),
                 phase == Phase.DIVERGED,
                 handedOver,

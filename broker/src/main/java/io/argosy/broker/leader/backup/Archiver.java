@@ -91,7 +91,7 @@ public final class Archiver implements AutoCloseable {
     private volatile ObservedState observed;
 
     // The next three fields are written by the backup's event loop.
-    private volatile Optional<RunningSession> running = Optional.empty();
+    private volatile Optional<RunningSession> runningSession = Optional.empty();
     private volatile boolean suspended;
     private boolean tickScheduled;
 
@@ -141,7 +141,7 @@ public final class Archiver implements AutoCloseable {
         if (now.mode() != before.mode()) {
             log.info("the backup mode has changed mode={}", now.mode());
         }
-        if (now.gapsTotal() > before.gapsTotal() && !now.gaps().isEmpty()) {
+        if (now.totalGapCount() > before.totalGapCount() && !now.gaps().isEmpty()) {
             BackupState.Gap gap = now.gaps().get(now.gaps().size() - 1);
             log.error(
                     "the backup has a gap: the log was nearly full, so entries were deleted before they were in the"
@@ -165,37 +165,38 @@ public final class Archiver implements AutoCloseable {
     /** Ends the session and starts no other, or allows sessions again. Runs on the event loop. */
     void setSuspended(boolean suspend) {
         suspended = suspend;
-        runAndAdvance(() -> {});
+        runThenStartDueTasks(() -> {});
     }
 
     private void wake() {
         // Wake up the event loop if a backup is running or should start. For a running backup this only saves time,
         // because its periodic check would notice the change too.
-        if (desiredSession(observed).isPresent() || running.isPresent()) {
+        if (desiredSession(observed).isPresent() || runningSession.isPresent()) {
             post(() -> {});
         }
     }
 
     private void post(Runnable action) {
-        loop.execute(() -> runAndAdvance(action));
+        loop.execute(() -> runThenStartDueTasks(action));
     }
 
-    private void runAndAdvance(Runnable action) {
+    private void runThenStartDueTasks(Runnable action) {
         try {
             replaceSessionIfOutdated();
             action.run();
-            running.ifPresent(current -> current.session.startDueTasks());
+            runningSession.ifPresent(current -> current.session.startDueTasks());
         } catch (RuntimeException e) {
             // Do not stop the broker. A new backup session can resume from the object store and the replicated state.
             errorCount.incrementAndGet();
             log.error("the backup failed unexpectedly, and starts again from its journal", e);
             endSession();
         }
-        if (!tickScheduled && (running.isPresent() || desiredSession(observed).isPresent())) {
+        if (!tickScheduled
+                && (runningSession.isPresent() || desiredSession(observed).isPresent())) {
             tickScheduled = true;
             var unused = loop.scheduleAfter(TICK_MILLIS, () -> {
                 tickScheduled = false;
-                runAndAdvance(() -> {});
+                runThenStartDueTasks(() -> {});
             });
         }
     }
@@ -203,18 +204,19 @@ public final class Archiver implements AutoCloseable {
     private void replaceSessionIfOutdated() {
         ObservedState now = observed;
         Optional<SessionKey> wanted = desiredSession(now);
-        if (!wanted.equals(
-                running.filter(current -> !current.session.hasLostJournal()).map(RunningSession::key))) {
+        if (!wanted.equals(runningSession
+                .filter(current -> !current.session.hasLostJournal())
+                .map(RunningSession::key))) {
             endSession();
-            running = wanted.map(key -> new RunningSession(
+            runningSession = wanted.map(key -> new RunningSession(
                     key,
                     new ArchiveSession(new SessionContext(dependencies, new SessionOwner(), key.term), now.state)));
         }
     }
 
     private void endSession() {
-        Optional<RunningSession> ended = running;
-        running = Optional.empty();
+        Optional<RunningSession> ended = runningSession;
+        runningSession = Optional.empty();
         ended.ifPresent(running -> running.session.close());
     }
 
@@ -241,7 +243,8 @@ public final class Archiver implements AutoCloseable {
         Optional<SessionKey> wanted = desiredSession(now);
         return BackupStatus.describe(
                 now.state,
-                running.filter(current -> now.state.mode().isArchiving() && wanted.equals(Optional.of(current.key)))
+                runningSession
+                        .filter(current -> now.state.mode().isArchiving() && wanted.equals(Optional.of(current.key)))
                         .map(current -> current.session.status()),
                 dependencies.environment.config(),
                 dependencies.clock.millis());
@@ -253,7 +256,7 @@ public final class Archiver implements AutoCloseable {
     }
 
     /** Returns a checker that tests the object store before the backup is enabled. */
-    public StoreProbe probe() {
+    public StoreProbe storeProbe() {
         return new StoreProbe(dependencies);
     }
 

@@ -31,10 +31,10 @@ public final class BackupControl {
     /**
      * A change to the backup.
      *
-     * @param window zero keeps the current window
+     * @param restoreWindow zero keeps the current window
      * @param acceptTwoPrimaries whether to lift a fence even if the store cannot rule out a take-over
      */
-    public record Request(Action action, Duration window, boolean acceptTwoPrimaries) {}
+    public record Request(Action action, Duration restoreWindow, boolean acceptTwoPrimaries) {}
 
     private final Archiver archiver;
     private final Archiver.Dependencies dependencies;
@@ -55,13 +55,13 @@ public final class BackupControl {
      * @param others asks the other replicas to call {@link StoreProbe#probeAsFollower}
      * @return the outcome; {@code Done} holds the reason if the change was rejected
      */
-    public synchronized CompletableFuture<Outcome<Optional<String>>> change(
+    public synchronized CompletableFuture<Outcome<Optional<String>>> applyChangeRequest(
             Request request, Function<UUID, CompletableFuture<Optional<String>>> others) {
         Change change = new Change(request, others);
         var outcome = lastChange
                 .handle((result, failure) -> change)
                 .thenComposeAsync(Change::confirmLeadership, loop::execute)
-                .whenCompleteAsync((result, failure) -> change.end(), loop::execute);
+                .whenCompleteAsync((result, failure) -> change.cancelTimeoutAndResumeArchiver(), loop::execute);
         lastChange = outcome;
         return outcome;
     }
@@ -95,7 +95,7 @@ public final class BackupControl {
         private CompletableFuture<Outcome<Optional<String>>> checkPreconditions() {
             Optional<String> obstacle = rejectionReason(
                             request.action, dependencies.fence().mode())
-                    .or(() -> request.action == Action.HAND_OVER ? handOverBlocker() : Optional.empty());
+                    .or(() -> request.action == Action.HAND_OVER ? handOverRejectionReason() : Optional.empty());
             if (obstacle.isPresent()) {
                 return rejected(obstacle.get());
             }
@@ -103,7 +103,7 @@ public final class BackupControl {
                 return cancelHandOver();
             }
             UUID groupUuid = dependencies.raft().status().groupUuid().orElseThrow();
-            return withTimeout(archiver.probe().probeAsLeader(groupUuid, followerProbe))
+            return withTimeout(archiver.storeProbe().probeAsLeader(groupUuid, followerProbe))
                     .thenCompose(problem -> problem.isPresent()
                             ? rejected("the backup store cannot be used: " + problem.get())
                             : cancelHandOver());
@@ -118,11 +118,11 @@ public final class BackupControl {
             archiver.setSuspended(true);
             CompletableFuture<Optional<String>> withdrawal = mode == Mode.TAKEN_OVER
                     ? completedFuture(Optional.of("another cluster has taken it over"))
-                    : archiver.probe()
+                    : archiver.storeProbe()
                             .cancelHandOver(dependencies.state().backup().current());
             return withTimeout(withdrawal).thenCompose(problem -> {
                 if (dependencies.fence().mode() == Mode.TAKEN_OVER && mode != Mode.TAKEN_OVER) {
-                    return rejected(takenOverText());
+                    return rejected(takenOverByOtherClusterText());
                 }
                 if (problem.isPresent() && !request.acceptTwoPrimaries) {
                     return rejected(group() + " keeps rejecting clients, because it cannot write to its backup"
@@ -140,14 +140,14 @@ public final class BackupControl {
                 return notLeader();
             }
             CompletableFuture<Outcome<BackupState>> proposed = new CompletableFuture<>();
-            var command = new ConfigureBackup(dependencies.clock().millis(), request.action, request.window);
+            var command = new ConfigureBackup(dependencies.clock().millis(), request.action, request.restoreWindow);
             dependencies.proposer().propose(command, BackupState.class, proposed::complete);
             // Check again, because a take-over may have been applied before the command.
             return proposed.thenApply(outcome ->
                     outcome.then(state -> new Outcome.Done<>(rejectionReason(request.action, state.mode()))));
         }
 
-        void end() {
+        void cancelTimeoutAndResumeArchiver() {
             cancelTimeout.run();
             archiver.setSuspended(false);
         }
@@ -177,18 +177,18 @@ public final class BackupControl {
                 action == Action.ENABLE || action == Action.DISABLE
                         ? Optional.of(group() + " is being handed over: run 'argosy backup hand-over --cancel' first")
                         : Optional.empty();
-            case TAKEN_OVER -> action == Action.RESET ? Optional.empty() : Optional.of(takenOverText());
+            case TAKEN_OVER -> action == Action.RESET ? Optional.empty() : Optional.of(takenOverByOtherClusterText());
         };
     }
 
-    private String takenOverText() {
+    private String takenOverByOtherClusterText() {
         return group() + " was taken over by another cluster. Stop its brokers; or, if the other cluster must not be"
                 + " used, stop that cluster, give this one a new backup.url, and run 'argosy backup reset"
                 + " --accept-two-primaries'";
     }
 
     /** Returns why a hand-over could not complete now. It locks out all clients, so it must not start in that case. */
-    private Optional<String> handOverBlocker() {
+    private Optional<String> handOverRejectionReason() {
         BackupInfo status = archiver.status();
         return switch (status.getState()) {
             case STARTING ->

@@ -44,14 +44,14 @@ final class BackupMaintenance {
     private final JournalWriter writer;
     private final TaskSlot expiryTask;
     private final TaskSlot verification;
-    private final TaskSlot journalStartCheck;
+    private final TaskSlot oldestJournalRecordCheck;
     private final BackupScrubber scrubber;
 
     private long journalStartCheckedNanos;
     private boolean expiryRequested;
 
     /** The earliest time that must stay restorable. Empty unless a deletion of expired objects is ready. */
-    private OptionalLong cutoffMillis = OptionalLong.empty();
+    private OptionalLong pendingExpiryCutoffMillis = OptionalLong.empty();
 
     private Optional<Long> verifyStartedNanos = Optional.empty();
 
@@ -61,7 +61,7 @@ final class BackupMaintenance {
         this.writer = writer;
         this.expiryTask = new TaskSlot(context);
         this.verification = new TaskSlot(context);
-        this.journalStartCheck = new TaskSlot(context);
+        this.oldestJournalRecordCheck = new TaskSlot(context);
         this.scrubber = new BackupScrubber(context, writer);
         this.journalStartCheckedNanos = context.nowNanos();
     }
@@ -84,18 +84,20 @@ final class BackupMaintenance {
             // Confirm leadership first. A deposed leader may not know that an operator has extended the backup's
             // retention, and would delete too much.
             expiryTask.await(
-                    "confirm the leadership", context.confirmLeadership(), index -> cutoffMillis = currentCutoff());
+                    "confirm the leadership",
+                    context.confirmLeadership(),
+                    index -> pendingExpiryCutoffMillis = currentExpiryCutoffMillis());
         } else if (isVerificationDue(progress)) {
             verifyStartedNanos = Optional.of(context.nowNanos());
             verification.run(
                     "verify the backup",
-                    () -> verify(progress.corruption()),
+                    () -> verifyBackup(progress.detectedCorruption()),
                     damage -> reportVerificationResult(damage, verified));
         } else if (!verification.isRunning()) {
             // The two never overlap, because a verification would clear damage that was found after its start. Known
             // damage is kept: a pass finds the newest object first, which is the last to expire.
             scrubber.scrubIfDue(damage -> {
-                if (progress.corruption().isEmpty()) {
+                if (progress.detectedCorruption().isEmpty()) {
                     verified.accept(truncateCorruptionText(damage));
                 }
             });
@@ -103,7 +105,7 @@ final class BackupMaintenance {
     }
 
     /** Returns the earliest time that must stay restorable, or empty if nothing may expire now. */
-    private OptionalLong currentCutoff() {
+    private OptionalLong currentExpiryCutoffMillis() {
         long nowMillis = context.nowMillis();
         if (context.state().isInGracePeriod(nowMillis)) {
             return OptionalLong.empty();
@@ -123,14 +125,14 @@ final class BackupMaintenance {
      *
      * @param damaged receives the problem if the record is missing
      */
-    void checkJournalStart(BackupProgress progress, Consumer<String> damaged) {
-        if (progress.corruption().isEmpty()
-                && journalStartCheck.isReady()
+    void checkOldestJournalRecordExists(BackupProgress progress, Consumer<String> damaged) {
+        if (progress.detectedCorruption().isEmpty()
+                && oldestJournalRecordCheck.isReady()
                 && context.hasElapsed(journalStartCheckedNanos, JOURNAL_START_CHECK_INTERVAL)) {
             journalStartCheckedNanos = context.nowNanos();
-            journalStartCheck.run(
+            oldestJournalRecordCheck.run(
                     "read the oldest journal record",
-                    writer::findMissingFirstRecord,
+                    writer::oldestRecordKeyIfMissing,
                     lost -> lost.ifPresent(key -> reportVerificationResult(key + " is missing", damaged)));
         }
     }
@@ -148,7 +150,7 @@ final class BackupMaintenance {
 
     private boolean isVerificationDue(BackupProgress progress) {
         long lastMillis = Math.max(progress.verifiedMillis(), context.state().sinceMillis());
-        Duration interval = progress.corruption().isEmpty() ? VERIFY_INTERVAL : CORRUPT_BACKUP_VERIFY_INTERVAL;
+        Duration interval = progress.detectedCorruption().isEmpty() ? VERIFY_INTERVAL : CORRUPT_BACKUP_VERIFY_INTERVAL;
         return !verification.isRunning()
                 && !scrubber.isRunning()
                 && context.nowMillis() - lastMillis >= interval.toMillis()
@@ -162,7 +164,7 @@ final class BackupMaintenance {
      * @param knownDamage the previous result. If it names a chunk or a checkpoint piece, that is downloaded again, so that
      *     the damage stays reported until the object is repaired or expires.
      */
-    private String verify(String knownDamage) throws IOException {
+    private String verifyBackup(String knownDamage) throws IOException {
         VerificationProgress untilClosed = (timeline, done, total) -> {
             if (context.isClosed()) {
                 throw new CancellationException("the backup session has ended");
@@ -180,10 +182,10 @@ final class BackupMaintenance {
                 + (problems.size() > 1 ? ", and other objects are damaged too" : "");
     }
 
-    /** Returns and clears {@link #cutoffMillis}. */
+    /** Returns and clears {@link #pendingExpiryCutoffMillis}. */
     OptionalLong takeExpiryCutoff() {
-        OptionalLong taken = cutoffMillis;
-        cutoffMillis = OptionalLong.empty();
+        OptionalLong taken = pendingExpiryCutoffMillis;
+        pendingExpiryCutoffMillis = OptionalLong.empty();
         return taken;
     }
 
@@ -206,7 +208,7 @@ final class BackupMaintenance {
     }
 
     boolean isExpiring() {
-        return expiryTask.isRunning() || cutoffMillis.isPresent();
+        return expiryTask.isRunning() || pendingExpiryCutoffMillis.isPresent();
     }
 
     Optional<String> problem() {

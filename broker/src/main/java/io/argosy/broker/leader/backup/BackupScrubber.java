@@ -22,14 +22,14 @@ import org.slf4j.LoggerFactory;
  * Runs the {@link ArchiveScrubber} at {@code backup.scrubBytesPerSecond}, and supplies it with the leader's log and
  * users. Methods run on the backup's event loop unless noted.
  */
-final class BackupScrubber implements ArchiveScrubber.Originals {
+final class BackupScrubber implements ArchiveScrubber.RepairSource {
 
     private static final Logger log = LoggerFactory.getLogger(BackupScrubber.class);
 
     /** The age of a timeline at its first pass. The first upload comes first. */
-    private static final Duration FIRST_PASS_DELAY = Duration.ofHours(1);
+    private static final Duration FIRST_SCRUB_DELAY = Duration.ofHours(1);
 
-    private static final Duration SAVE_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration PROGRESS_SAVE_INTERVAL = Duration.ofSeconds(30);
 
     /** The least that a step counts against the rate, which thus also limits the requests for small objects. */
     private static final long STEP_BYTES_MIN = 64 << 10;
@@ -37,23 +37,23 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
     /** The unused allowance that carries over, because steps start only at periodic checks. */
     private static final long BURST_NANOS = Duration.ofMillis(200).toNanos();
 
-    private static final int SUSPECTS_MAX = 100;
+    private static final int POSSIBLY_CORRUPT_OBJECTS_MAX = 100;
 
     private final SessionContext context;
     private final JournalWriter writer;
     private final TaskSlot slot;
-    private final Set<String> suspectKeys = ConcurrentHashMap.newKeySet();
+    private final Set<String> possiblyCorruptObjectKeys = ConcurrentHashMap.newKeySet();
     private Optional<ArchiveScrubber> scrubber = Optional.empty();
     private long nextStepNanos;
-    private long lastSaveNanos;
-    private boolean dirty;
+    private long lastProgressSaveNanos;
+    private boolean hasUnsavedProgress;
 
     BackupScrubber(SessionContext context, JournalWriter writer) {
         this.context = context;
         this.writer = writer;
         this.slot = new TaskSlot(context);
         this.nextStepNanos = context.nowNanos();
-        this.lastSaveNanos = context.nowNanos();
+        this.lastProgressSaveNanos = context.nowNanos();
     }
 
     /**
@@ -65,7 +65,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
         long rate = context.environment.config().scrubBytesPerSecond();
         if (rate == 0
                 || !slot.isReady()
-                || context.nowMillis() - context.state().sinceMillis() < FIRST_PASS_DELAY.toMillis()) {
+                || context.nowMillis() - context.state().sinceMillis() < FIRST_SCRUB_DELAY.toMillis()) {
             return;
         }
         if (scrubber.isEmpty()) {
@@ -76,23 +76,23 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
             return;
         }
         ArchiveScrubber open = scrubber.get();
-        if (dirty
-                && context.hasElapsed(lastSaveNanos, SAVE_INTERVAL)
+        if (hasUnsavedProgress
+                && context.hasElapsed(lastProgressSaveNanos, PROGRESS_SAVE_INTERVAL)
                 && context.dependencies.state().features().isOn(Feature.SALVAGE)) {
-            lastSaveNanos = context.nowNanos();
+            lastProgressSaveNanos = context.nowNanos();
             slot.run(
                     "save the position of the scrub",
                     () -> {
                         open.savePosition();
                         return true;
                     },
-                    saved -> dirty = false);
+                    saved -> hasUnsavedProgress = false);
         } else if (open.isDue(context.nowMillis()) && context.nowNanos() - nextStepNanos >= 0) {
             slot.run("scrub the backup", () -> open.scrubNext(context.nowMillis()), step -> {
-                dirty = true;
+                hasUnsavedProgress = true;
                 nextStepNanos += Math.max(0, context.nowNanos() - BURST_NANOS - nextStepNanos)
                         + (long) (1e9 * Math.max(STEP_BYTES_MIN, step.bytes()) / rate);
-                step.damage().ifPresent(damage -> onCorruption(damage, step.repaired(), damaged));
+                step.corruption().ifPresent(damage -> onCorruption(damage, step.repaired(), damaged));
             });
         }
     }
@@ -104,15 +104,15 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
             return;
         }
         log.error("cannot repair a damaged backup object: {}", description);
-        if (suspectKeys.size() < SUSPECTS_MAX) {
-            suspectKeys.add(damage.key());
+        if (possiblyCorruptObjectKeys.size() < POSSIBLY_CORRUPT_OBJECTS_MAX) {
+            possiblyCorruptObjectKeys.add(damage.key());
         }
         damaged.accept(description);
     }
 
     /** Returns whether this leader has failed to repair the object. Callable from any thread. */
     boolean isSuspect(String key) {
-        return suspectKeys.contains(key);
+        return possiblyCorruptObjectKeys.contains(key);
     }
 
     boolean isRunning() {

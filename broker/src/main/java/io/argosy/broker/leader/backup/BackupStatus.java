@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param stalled whether the problem stops log entries from being backed up; false if only a checkpoint, an expiry or a
  *     verification has failed
  * @param handedOver whether a hand-over to a standby cluster is complete
- * @param mark the mark of the complete hand-over, if the feature level has marks
+ * @param handOverMark the mark of the complete hand-over, if the feature level has marks
  */
 record BackupStatus(
         BackupProgress progress,
@@ -28,7 +28,7 @@ record BackupStatus(
         boolean stalled,
         boolean diverged,
         boolean handedOver,
-        Optional<HandOverMark> mark) {
+        Optional<HandOverMark> handOverMark) {
 
     /** How long a gap (entries trimmed before upload) stays a health issue once the backup is restorable again. */
     private static final Duration GAP_REPORTING_PERIOD = Duration.ofDays(1);
@@ -67,9 +67,9 @@ record BackupStatus(
                 .setSizeBytes(progress.sizeBytes())
                 .setProblem(own.problem.orElse(""))
                 .setVerifiedMillis(progress.verifiedMillis())
-                .setDamage(progress.corruption())
-                .setHandOverMark(own.mark.map(HandOverMark::toString).orElse(""))
-                .setGraceUntilMillis(state.isInGracePeriod(nowMillis) ? state.graceUntilMillis() : 0)
+                .setDamage(progress.detectedCorruption())
+                .setHandOverMark(own.handOverMark.map(HandOverMark::toString).orElse(""))
+                .setGraceUntilMillis(state.isInGracePeriod(nowMillis) ? state.expirySuspendedUntilMillis() : 0)
                 .setNowMillis(nowMillis);
         for (BackupState.Gap gap : state.gaps()) {
             info.addGaps(BackupGap.newBuilder()
@@ -77,7 +77,7 @@ record BackupStatus(
                     .setLastIndex(gap.lastIndex())
                     .setFromMillis(gap.fromMillis())
                     .setUntilMillis(gap.untilMillis())
-                    .setDeletedMillis(gap.deletedMillis())
+                    .setDeletedMillis(gap.lastDeletionMillis())
                     .setRecent(gap.isOpen() || nowMillis - gap.untilMillis() < GAP_REPORTING_PERIOD.toMillis()));
         }
         return info.build();

@@ -27,13 +27,13 @@ final class CheckpointUploader {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /** A checkpoint that has been taken, but is not yet committed to the backup. */
-    private record Pending(long index, Path directory, CheckpointUpload upload) {}
+    private record PendingCheckpoint(long index, Path directory, CheckpointUpload upload) {}
 
     private final SessionContext context;
     private final JournalWriter writer;
     private final TaskSlot slot;
 
-    private Optional<Pending> pending = Optional.empty();
+    private Optional<PendingCheckpoint> pending = Optional.empty();
     private boolean uploaded;
     private Optional<Long> lastCheckpointNanos = Optional.empty();
 
@@ -58,15 +58,15 @@ final class CheckpointUploader {
                 // A checkpoint is uploaded in pieces, and pieces that are already in the object store are normally
                 // skipped. If the backup is known to be damaged, upload all pieces again, because any of them may be
                 // affected.
-                boolean reusePieces = progress.corruption().isEmpty();
+                boolean reusePieces = progress.detectedCorruption().isEmpty();
                 slot.run("take a checkpoint", () -> takeCheckpoint(reusePieces), taken -> pending = Optional.of(taken));
             }
         } else if (!uploaded && context.mayUpload()) {
-            Pending checkpoint = pending.get();
+            PendingCheckpoint checkpoint = pending.get();
             long bytesBefore = checkpoint.upload.uploadedBytes();
             slot.run("upload a checkpoint", () -> uploadNext(checkpoint), more -> {
                 uploaded = !more;
-                context.chargeUpload(checkpoint.upload.uploadedBytes() - bytesBefore);
+                context.chargeUploadRateLimit(checkpoint.upload.uploadedBytes() - bytesBefore);
             });
         }
     }
@@ -84,7 +84,7 @@ final class CheckpointUploader {
     }
 
     /** Writes a snapshot of the state to a local directory, and prepares its upload. Runs on the I/O executor. */
-    private Pending takeCheckpoint(boolean reusePieces) throws IOException {
+    private PendingCheckpoint takeCheckpoint(boolean reusePieces) throws IOException {
         Path parent = Files.createDirectories(context.environment.checkpointDirectory());
         Path directory = parent.resolve(context.environment.ids().get().toString());
         boolean keep = false;
@@ -96,7 +96,7 @@ final class CheckpointUploader {
             CheckpointUpload upload =
                     writer.beginCheckpoint(index, neededFromIndex, directory, context.term, reusePieces);
             keep = !context.isClosed();
-            return new Pending(index, directory, upload);
+            return new PendingCheckpoint(index, directory, upload);
         } finally {
             if (!keep) {
                 delete(directory);
@@ -105,7 +105,7 @@ final class CheckpointUploader {
     }
 
     /** Uploads the next piece of a checkpoint, and returns whether more remain. Runs on the I/O executor. */
-    private static boolean uploadNext(Pending checkpoint) throws IOException {
+    private static boolean uploadNext(PendingCheckpoint checkpoint) throws IOException {
         boolean more = checkpoint.upload.uploadNext();
         if (!more) {
             delete(checkpoint.directory);
@@ -116,7 +116,7 @@ final class CheckpointUploader {
     /** Returns the fully uploaded checkpoint, once all log entries up to its index are backed up. */
     Optional<CheckpointUpload> committableUpload(long archivedIndex) {
         return pending.filter(checkpoint -> uploaded && checkpoint.index <= archivedIndex)
-                .map(Pending::upload);
+                .map(PendingCheckpoint::upload);
     }
 
     /** Forgets the uploaded checkpoint, after the attempt to commit it to the backup has succeeded or failed. */

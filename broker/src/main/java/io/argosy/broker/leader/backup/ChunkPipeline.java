@@ -26,13 +26,13 @@ final class ChunkPipeline {
     static final int UPLOADS_MAX = 4;
 
     /** Limits the chunks read but not committed. It can be high, because uploaded chunks free their entries. */
-    private static final int UNCOMMITTED_MAX = 32;
+    private static final int UNCOMMITTED_CHUNKS_MAX = 32;
 
     /** A backlog of this size is uploaded without waiting for {@code backup.interval}. */
     private static final long CHUNK_BYTES = 8 << 20;
 
     /**
-     * The minimum time between commits, unless half of {@link #UNCOMMITTED_MAX} chunks are waiting. A commit costs four
+     * The minimum time between commits, unless half of {@link #UNCOMMITTED_CHUNKS_MAX} chunks are waiting. A commit costs four
      * requests to the store and a Raft entry, regardless of the number of chunks.
      */
     private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(1);
@@ -43,15 +43,15 @@ final class ChunkPipeline {
      */
     private final class Chunk {
         final TaskSlot uploadTask = new TaskSlot(context);
-        final long pendingSinceMillis = unreadSinceMillis;
+        final long pendingSinceMillis = oldestUnreadEntryMillis;
         final long logBytes;
-        final boolean onlyProgressEntries;
+        final boolean hasOnlyBackupProgressEntries;
         Optional<Contents> entries;
         Optional<ChunkRef> uploadedRef = Optional.empty();
 
         Chunk(Contents contents) {
             logBytes = contents.logBytes();
-            onlyProgressEntries = contents.onlyProgressEntries();
+            hasOnlyBackupProgressEntries = contents.hasOnlyBackupProgressEntries();
             entries = Optional.of(contents);
         }
     }
@@ -70,7 +70,7 @@ final class ChunkPipeline {
     private long readBytes;
 
     /** The commit time of the oldest entry not yet read for upload, or slightly earlier; 0 if there is none. */
-    private long unreadSinceMillis;
+    private long oldestUnreadEntryMillis;
 
     /** Whether the initial backlog is being read, continuously instead of once per {@code backup.interval}. */
     private boolean catchingUp = true;
@@ -85,7 +85,7 @@ final class ChunkPipeline {
         this.lastCommitNanos = context.nowNanos() - COMMIT_INTERVAL.toNanos();
         this.readBytes = context.appliedEnd().bytes()
                 - estimateBytesAfter(context.dependencies.raft().status(), last.index());
-        this.unreadSinceMillis = last.index() < context.appliedEnd().index() ? last.timeMillis() : 0;
+        this.oldestUnreadEntryMillis = last.index() < context.appliedEnd().index() ? last.timeMillis() : 0;
     }
 
     /** Estimates the size of the applied entries after an index from the average size of an entry. */
@@ -118,15 +118,15 @@ final class ChunkPipeline {
         if (end.index() <= lastRead.index()) {
             return;
         }
-        if (unreadSinceMillis == 0) {
-            unreadSinceMillis = context.nowMillis();
+        if (oldestUnreadEntryMillis == 0) {
+            oldestUnreadEntryMillis = context.nowMillis();
         }
         boolean due = urgent
                 || catchingUp
                 || hasBacklog
                 || context.hasElapsed(
                         lastReadNanos, context.environment.config().interval());
-        boolean hasRoom = chunks.size() < UNCOMMITTED_MAX
+        boolean hasRoom = chunks.size() < UNCOMMITTED_CHUNKS_MAX
                 && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;
         if (due && hasRoom && !isNextEntryTrimmed() && readTask.isReady() && context.mayUpload()) {
             readChunk(end, hasBacklog);
@@ -140,15 +140,15 @@ final class ChunkPipeline {
         String what = "read log entry " + (previous.index() + 1);
         readTask.run(what, () -> source.read(previous, end.index(), hasBacklog), contents -> {
             chunks.add(new Chunk(contents));
-            context.chargeUpload(contents.logBytes());
+            context.chargeUploadRateLimit(contents.logBytes());
             lastRead = contents.entries().lastPosition();
             if (lastRead.index() < end.index()) {
                 readBytes += contents.logBytes();
-                unreadSinceMillis = lastRead.timeMillis();
+                oldestUnreadEntryMillis = lastRead.timeMillis();
             } else {
                 catchingUp = false;
                 readBytes = end.bytes();
-                unreadSinceMillis = context.appliedEnd().index() > end.index() ? startMillis : 0;
+                oldestUnreadEntryMillis = context.appliedEnd().index() > end.index() ? startMillis : 0;
             }
         });
     }
@@ -158,7 +158,7 @@ final class ChunkPipeline {
     }
 
     /** Returns whether the next entry to upload was trimmed and all earlier entries are backed up. */
-    boolean isAtGap() {
+    boolean mustRecordLogGap() {
         return isNextEntryTrimmed() && chunks.isEmpty() && !readTask.isRunning();
     }
 
@@ -171,7 +171,7 @@ final class ChunkPipeline {
      */
     List<ChunkRef> committableChunks(boolean urgent) {
         boolean due = urgent
-                || chunks.size() >= UNCOMMITTED_MAX / 2
+                || chunks.size() >= UNCOMMITTED_CHUNKS_MAX / 2
                 || context.hasElapsed(lastCommitNanos, COMMIT_INTERVAL)
                 || context.hasElapsed(
                         lastCommitNanos, context.environment.config().interval());
@@ -193,14 +193,14 @@ final class ChunkPipeline {
         lastCommitNanos = context.nowNanos();
         boolean onlyProgress = true;
         for (int i = 0; i < count; i++) {
-            onlyProgress &= chunks.removeFirst().onlyProgressEntries;
+            onlyProgress &= chunks.removeFirst().hasOnlyBackupProgressEntries;
         }
         return !onlyProgress;
     }
 
     /** Returns the commit time of the oldest log entry that is not backed up yet; 0 if there is none. */
     long pendingSinceMillis() {
-        return chunks.isEmpty() ? unreadSinceMillis : chunks.getFirst().pendingSinceMillis;
+        return chunks.isEmpty() ? oldestUnreadEntryMillis : chunks.getFirst().pendingSinceMillis;
     }
 
     long pendingBytes() {

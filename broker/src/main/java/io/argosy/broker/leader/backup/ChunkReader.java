@@ -28,11 +28,12 @@ final class ChunkReader {
      * The log entries that are uploaded together as one backup object.
      *
      * @param logBytes the size of these entries in the log
-     * @param onlyProgressEntries whether all of these entries merely record the backup's own progress (BACKUP_PROGRESS
+     * @param hasOnlyBackupProgressEntries whether all of these entries merely record the backup's own progress (BACKUP_PROGRESS
      *     commands)
      * @param buffer the reusable buffer that holds the payloads, if any
      */
-    record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgressEntries, Optional<ByteBuffer> buffer) {}
+    record Contents(
+            ChunkBuilder entries, long logBytes, boolean hasOnlyBackupProgressEntries, Optional<ByteBuffer> buffer) {}
 
     private final SessionContext context;
     private final Queue<ByteBuffer> idleBuffers = new ConcurrentLinkedQueue<>();

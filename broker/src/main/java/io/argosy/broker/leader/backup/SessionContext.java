@@ -117,7 +117,7 @@ final class SessionContext {
         return nowNanos() - nextUploadNanos >= 0;
     }
 
-    void chargeUpload(long bytes) {
+    void chargeUploadRateLimit(long bytes) {
         long rate = environment.config().bytesPerSecond();
         if (rate > 0) {
             // Carry over up to one second of unused upload allowance. Uploads start only at periodic checks, so without

@@ -75,7 +75,7 @@ public final class StoreProbe {
                     ? Optional.empty()
                     : archive.timeline(state.timeline().get().id());
             if (timeline.isEmpty()
-                    || timeline.get().head().recordNumber() < state.progress().recordNumber()) {
+                    || timeline.get().head().recordNumber() < state.progress().lastJournalRecordNumber()) {
                 return Optional.of("the store lacks that timeline or its newest records; check backup.url");
             }
             JournalHead head = timeline.get().head();

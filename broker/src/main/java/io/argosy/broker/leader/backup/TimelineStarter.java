@@ -54,7 +54,7 @@ final class TimelineStarter {
         return timeline.groupUuid().equals(groupUuid) && timeline.recoveryEpoch() == recoveryEpoch;
     }
 
-    void advance() {
+    void runNextStepIfReady() {
         if (!slot.isReady()) {
             return;
         }
@@ -65,7 +65,7 @@ final class TimelineStarter {
                 this::earlierTimelines,
                 earlier -> slot.await("confirm the leadership", context.confirmLeadership(), index -> {
                     if (context.state().timeline().equals(state.timeline())) {
-                        slot.run("seal the previous timeline", () -> sealAll(earlier), Runnable::run);
+                        slot.run("seal the previous timeline", () -> sealEarlierTimelines(earlier), Runnable::run);
                     }
                 }));
     }
@@ -88,7 +88,7 @@ final class TimelineStarter {
     /** Runs on the I/O executor. */
     private boolean detectTakeOver() {
         try {
-            return readOwners().ownTimelines().stream().anyMatch(StoreOwners::isTakenOver);
+            return readStoreOwners().ownTimelines().stream().anyMatch(StoreOwners::isTakenOver);
         } catch (IOException e) {
             // This is no error, because an operator who has disabled the backup may also have removed the store.
             log.debug("cannot look for a take-over of the disabled backup reason={}", e.toString());
@@ -97,13 +97,13 @@ final class TimelineStarter {
     }
 
     /** Runs on the I/O executor. */
-    StoreOwners readOwners() throws IOException {
+    StoreOwners readStoreOwners() throws IOException {
         return StoreOwners.read(context.dependencies.openArchive(), groupUuid);
     }
 
     /** Returns the timelines that this broker group has written. Runs on the I/O executor. */
     private List<JournalHead> earlierTimelines() throws IOException {
-        StoreOwners owners = readOwners();
+        StoreOwners owners = readStoreOwners();
         owners.readErrors().forEach(e -> log.warn("an unreadable backup timeline stays unsealed: {}", e.getMessage()));
         return owners.ownTimelines();
     }
@@ -113,7 +113,7 @@ final class TimelineStarter {
      * reuse the objects of the previous one. Runs on the I/O executor, and returns the step that the event loop must
      * run next.
      */
-    private Runnable sealAll(List<JournalHead> earlier) throws IOException {
+    private Runnable sealEarlierTimelines(List<JournalHead> earlier) throws IOException {
         Archive archive = context.dependencies.openArchive();
         boolean recovered = state.timeline().isPresent();
         Seal seal = new Seal(recovered ? Seal.Reason.RECOVERY : Seal.Reason.RESET, groupUuid, context.nowMillis());
@@ -124,7 +124,7 @@ final class TimelineStarter {
                 return onTakenOver;
             }
         }
-        Optional<TimelineFork> fork = state.nextFork().filter(TimelineFork::usable);
+        Optional<TimelineFork> fork = state.forkPointForNewTimeline().filter(TimelineFork::parentObjectsReusable);
         Optional<JournalHead> parent;
         try {
             parent = fork.isEmpty()

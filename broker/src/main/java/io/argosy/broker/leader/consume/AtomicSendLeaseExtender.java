@@ -29,7 +29,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
     /** Longer than any log entry takes to commit, including retries. */
     private static final long EXTENSION_MILLIS = 60_000;
 
-    private static final int SOURCES_MAX = 100;
+    private static final int GROUP_TOPIC_PAIRS_MAX = 100;
 
     private record Source(String group, TopicView topic) {}
 
@@ -56,10 +56,11 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
                                         ErrorCode.INVALID_RECEIPT_HANDLE,
                                         "a message to acknowledge has no receipt handle issued by this cluster")));
             }
-            if (byPlace.size() > SOURCES_MAX) {
+            if (byPlace.size() > GROUP_TOPIC_PAIRS_MAX) {
                 throw new BrokerError(
                         ErrorCode.BAD_REQUEST,
-                        "at most " + SOURCES_MAX + " pairs of group and topic can be acknowledged in one atomic send");
+                        "at most " + GROUP_TOPIC_PAIRS_MAX
+                                + " pairs of group and topic can be acknowledged in one atomic send");
             }
         } catch (BrokerError rejection) {
             callback.accept(new Claim.Rejected(rejection));

@@ -18,13 +18,13 @@ final class BacklogReadThrottle {
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /** So that readers catch up, throttle only while each reads at least this many messages per message sent. */
-    static final int CATCH_UP_RATIO_MIN = 4;
+    static final int READ_TO_PRODUCE_RATIO_MIN = 4;
 
     /** The CPU load, from 0 to 1, up to which backlog reads are not throttled. */
     static final double CPU_LOAD_THRESHOLD = 0.35;
 
     /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
-    static final int PAUSE_FACTOR_MAX = 30;
+    static final int PAUSE_TO_WORK_RATIO_MAX = 30;
 
     private final DoubleSupplier cpuLoad;
     private final LongSupplier newMessageCount;
@@ -36,7 +36,7 @@ final class BacklogReadThrottle {
     private long windowStartNanos;
     private long lastNewMessageCount;
     private long lastBacklogReadCount;
-    private double pauseFactor;
+    private double pauseToWorkRatio;
 
     /**
      * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
@@ -67,7 +67,7 @@ final class BacklogReadThrottle {
             windowStartNanos = nowNanos;
             recomputePauseFactor();
         }
-        return Math.min(WINDOW_NANOS / 2, (long) (workNanos * pauseFactor));
+        return Math.min(WINDOW_NANOS / 2, (long) (workNanos * pauseToWorkRatio));
     }
 
     private void recomputePauseFactor() {
@@ -78,11 +78,11 @@ final class BacklogReadThrottle {
         lastNewMessageCount = newNow;
         lastBacklogReadCount = oldNow;
         double load = cpuLoad.getAsDouble();
-        double wanted = came == 0 || left < CATCH_UP_RATIO_MIN * came * backlogReaderCount.getAsLong()
+        double wanted = came == 0 || left < READ_TO_PRODUCE_RATIO_MIN * came * backlogReaderCount.getAsLong()
                 ? 0
-                : PAUSE_FACTOR_MAX * Math.max(0, load - CPU_LOAD_THRESHOLD) / (1 - CPU_LOAD_THRESHOLD);
+                : PAUSE_TO_WORK_RATIO_MAX * Math.max(0, load - CPU_LOAD_THRESHOLD) / (1 - CPU_LOAD_THRESHOLD);
         // Smooth the pause-to-work ratio by averaging it with its previous value. Otherwise the throttle would
         // oscillate between never pausing and hardly working.
-        pauseFactor = (pauseFactor + wanted) / 2;
+        pauseToWorkRatio = (pauseToWorkRatio + wanted) / 2;
     }
 }

@@ -50,8 +50,8 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
     private static final ThreadLocal<ByteBuffer> READ_BUFFER =
             ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
 
-    private static final int RANGES_MIN = 8;
-    private static final int RANGES_MAX = 1024;
+    private static final int RANGES_PER_READ_MIN = 8;
+    private static final int RANGES_PER_READ_MAX = 1024;
 
     private final ConsumeService consumeService;
     private final ClientRegistry clients;
@@ -181,7 +181,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
             ReadSession session,
             int topicId,
             int queueId,
-            String clientTopic,
+            String clientVisibleTopicName,
             long offset,
             ClientPosition position)
             implements Cursor {
@@ -190,7 +190,8 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         public Optional<Result> read(int bytesMax, Sink sink) {
             Bounds bounds = bounds();
             if (offset > bounds.minOffset() && position.isOfDeletedTopic(offset)) {
-                String text = RecreatedTopicOffsetGuard.recreatedText(clientTopic, offset, bounds.minOffset());
+                String text = RecreatedTopicOffsetGuard.topicRecreatedErrorText(
+                        clientVisibleTopicName, offset, bounds.minOffset());
                 return error(ErrorCode.PRECONDITION_FAILED, text, bounds.minOffset(), bounds);
             }
             position.recordRead(offset, offset);
@@ -199,15 +200,16 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
             boolean leading =
                     reader.consumeService.dependencies().leadership().view().isLeader();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
-                return outOfRange(bounds);
+                return offsetOutOfRangeResult(bounds);
             }
             if (offset >= bounds.maxOffset()) {
                 return Optional.of(new Result(Optional.empty(), offset, bounds, false));
             }
-            int rangesMax = RANGES_MIN + Math.min(RANGES_MAX - RANGES_MIN, bytesMax / session.averageRangeBytes);
+            int rangesMax = RANGES_PER_READ_MIN
+                    + Math.min(RANGES_PER_READ_MAX - RANGES_PER_READ_MIN, bytesMax / session.averageRangeBytes);
             var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
             if (ranges.isEmpty() || ranges.get(0).baseOffset() > offset) {
-                return outOfRange(bounds()); // The messages were trimmed meanwhile.
+                return offsetOutOfRangeResult(bounds()); // The messages were trimmed meanwhile.
             }
             try {
                 return load(ranges, Math.min(bytesMax, READ_BYTES_MAX), sink, bounds);
@@ -217,7 +219,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
                 Bounds now = bounds();
                 String text = "this replica does not have the message, another may";
                 return offset < now.minOffset()
-                        ? outOfRange(now)
+                        ? offsetOutOfRangeResult(now)
                         : error(ErrorCode.HA_NOT_AVAILABLE, text, offset, now);
             }
         }
@@ -274,7 +276,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
             return new Bounds(queues.minOffset(topicId, queueId), queues.maxOffset(topicId, queueId));
         }
 
-        private Optional<Result> outOfRange(Bounds bounds) {
+        private Optional<Result> offsetOutOfRangeResult(Bounds bounds) {
             String text =
                     "offset " + offset + " is outside of [" + bounds.minOffset() + ", " + bounds.maxOffset() + "]";
             long nearest = Math.max(bounds.minOffset(), Math.min(offset, bounds.maxOffset()));

@@ -86,7 +86,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param workers a small thread pool for encoding messages and for tasks that may block on the state store
      * @param responseBudget the limit on memory held by responses, shared with all other client reads
      * @param memory the limit on memory for tracking in-flight messages and backlogs while this replica is the leader
-     * @param retainsFilters whether the feature level allows consumers' filters to be replicated
+     * @param supportsFilterRetention whether the feature level allows consumers' filters to be replicated
      * @param supportsUserNames whether the feature level allows log entries to contain a client's user name
      */
     public record Dependencies(
@@ -102,14 +102,14 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             ByteBudget responseBudget,
             LeaderMemoryBudget memory,
             RetryFeatures retryFeatures,
-            BooleanSupplier retainsFilters,
+            BooleanSupplier supportsFilterRetention,
             BooleanSupplier supportsUserNames,
             InstantSource clock) {}
 
     /**
      * The feature switches and settings that control what happens when a consumer fails to process a message.
      *
-     * @param limitsAttempts whether the number of delivery attempts is limited, which requires that all replicas support
+     * @param limitsDeliveryAttempts whether the number of delivery attempts is limited, which requires that all replicas support
      *     dead-letter queues
      * @param recordsFailures whether log entries may include the reason for a negative acknowledgement
      * @param supportsBackoff whether delivery to a consumer group may be slowed down when all its messages fail, which requires
@@ -118,7 +118,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param dlqRetention the retention period of dead-letter topics
      */
     public record RetryFeatures(
-            BooleanSupplier limitsAttempts,
+            BooleanSupplier limitsDeliveryAttempts,
             BooleanSupplier recordsFailures,
             BooleanSupplier supportsBackoff,
             BooleanSupplier supportsAckTimeouts,
@@ -133,19 +133,19 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final ReceiveAndAckService receiveService;
     private final DeadLetterMover deadLetters;
     private final PullService pulls;
-    private final StartOffsetResolver starts = new StartOffsetResolver(this);
+    private final StartOffsetResolver startOffsetResolver = new StartOffsetResolver(this);
     private final RecreatedTopicOffsetGuard offsetGuard = new RecreatedTopicOffsetGuard();
 
-    private final DeliverySettingsResolver policies;
+    private final DeliverySettingsResolver deliverySettings;
     private final LeaseContext leases;
     /** Whether any consumer has requested messages yet. Until then, the event loop is not notified of new messages. */
     private volatile boolean hasHadConsumers;
 
     private volatile BiPredicate<String, String> readViaRemoting = (group, topic) -> false;
 
-    private volatile RemotingPullCoordinator remoting = RemotingPullCoordinator.NONE;
+    private volatile RemotingPullCoordinator remotingPullCoordinator = RemotingPullCoordinator.NONE;
 
-    private volatile Function<String, List<TopicQueues>> remotePlacements = topic -> List.of();
+    private volatile Function<String, List<TopicQueues>> otherBrokerGroupQueuesLookup = topic -> List.of();
 
     /** Limits the number of waiting long-poll requests. It counts requests, not bytes. */
     private final ByteBudget longPollSlots;
@@ -167,10 +167,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         this.loop = loop;
         this.replicator = new ProgressReplicator(dependencies.proposer(), loop, dependencies.clock());
         RetryFeatures retry = dependencies.retryFeatures();
-        this.policies = new DeliverySettingsResolver(
+        this.deliverySettings = new DeliverySettingsResolver(
                 dependencies.groupTable(),
-                retry.limitsAttempts(),
-                dependencies.retainsFilters(),
+                retry.limitsDeliveryAttempts(),
+                dependencies.supportsFilterRetention(),
                 retry.supportsBackoff(),
                 retry.supportsAckTimeouts());
 
@@ -185,7 +185,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 dependencies.clock(),
                 queueMessages,
                 new FilterScanner(queueMessages, dependencies.workers()),
-                policies,
+                deliverySettings,
                 dependencies.groupTable(),
                 dependencies.topics(),
                 dependencies.proposer(),
@@ -195,11 +195,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
         this.pulls = new PullService(this);
         this.receiveService = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
-        term.onEnd(pulls::onTermEnded);
+        term.setStoppedServingListener(pulls::onTermEnded);
         LeadershipView leadership = dependencies.leadership();
-        replicator.onCommitUncertain(() -> term.restart(leadership.view()));
+        replicator.onCommitUncertain(() -> term.discardAndReloadState(leadership.view()));
         loop.onIterationEnd(() -> {
-            term.flushReadIndex();
+            term.sendBatchedReadIndexRequest();
             replicator.flush();
         });
         leadership.onChange(() -> loop.execute(() -> term.onLeadershipChanged(leadership.view())));
@@ -257,29 +257,29 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Sets the function that returns a topic's queues in the other broker groups. */
-    public void setRemotePlacements(Function<String, List<TopicQueues>> placements) {
-        remotePlacements = placements;
+    public void setOtherBrokerGroupQueuesLookup(Function<String, List<TopicQueues>> placements) {
+        otherBrokerGroupQueuesLookup = placements;
     }
 
-    List<TopicQueues> remoteQueuesOf(String topic) {
-        return remotePlacements.apply(topic);
+    List<TopicQueues> queuesInOtherBrokerGroups(String topic) {
+        return otherBrokerGroupQueuesLookup.apply(topic);
     }
 
     /**
      * Sets the predicate that tells whether a consumer group is reading a topic through remoting, RocketMQ's older TCP
      * protocol. If so, the group's members that use other protocols receive nothing from that topic.
      */
-    public void setRemotingReadCheck(BiPredicate<String, String> check) {
+    public void setReadViaRemotingPredicate(BiPredicate<String, String> check) {
         readViaRemoting = check;
     }
 
     /** Sets the coordinator that is consulted on each pull and offset commit of a remoting consumer. */
     public void setPullCoordinator(RemotingPullCoordinator consumers) {
-        remoting = consumers;
+        remotingPullCoordinator = consumers;
     }
 
-    RemotingPullCoordinator remoting() {
-        return remoting;
+    RemotingPullCoordinator remotingPullCoordinator() {
+        return remotingPullCoordinator;
     }
 
     boolean isReadViaRemoting(String group, String topic) {
@@ -294,7 +294,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * late. Without this call, it would miss the messages that were stored before that poll.
      */
     public void storeStartOffsets(String group, Set<String> topics) {
-        if (!policies.startsAtLatest(group)) {
+        if (!deliverySettings.startsAtLatest(group)) {
             return;
         }
         for (String name : topics) {
@@ -315,40 +315,40 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * consumer group will later start at its first message. Thread-safe.
      */
     public void onSubscribed(String group, String topic) {
-        starts.onSubscribed(group, topic);
+        startOffsetResolver.onSubscribed(group, topic);
     }
 
     public RecreatedTopicOffsetGuard offsetGuard() {
         return offsetGuard;
     }
 
-    StartOffsetResolver starts() {
-        return starts;
+    StartOffsetResolver startOffsetResolver() {
+        return startOffsetResolver;
     }
 
     /** Creates the consumer group if necessary, and then runs the action or fails the request. Thread-safe. */
-    public void withGroup(String group, PendingRequest completion, Runnable action) {
+    public void ensureGroupThenRun(String group, PendingRequest completion, Runnable action) {
         if (dependencies.groupTable().exists(group)) {
             action.run();
             return;
         }
-        onLeaderLoop(completion, () -> {
+        runOnLeaderLoop(completion, () -> {
             if (!rejectIfOverloaded(completion)) {
                 term.ensureGroup(group);
-                whenCommitted(completion, action);
+                runAfterProgressCommitted(completion, action);
             }
         });
     }
 
     /** Runs the action on the event loop, or fails the request if this replica is not the leader. Thread-safe. */
-    void onLeaderLoop(PendingRequest completion, Runnable action) {
+    void runOnLeaderLoop(PendingRequest completion, Runnable action) {
         term.executeAsLeader(action, completion::notLeader);
     }
 
     /** Runs the action on a worker after a leadership confirmation that concurrent requests share. Thread-safe. */
-    void afterQuorumRound(PendingRequest completion, Runnable action) {
-        onLeaderLoop(completion, () -> {
-            CompletableFuture<Void> unused = term.confirmation()
+    void runAfterLeadershipConfirmed(PendingRequest completion, Runnable action) {
+        runOnLeaderLoop(completion, () -> {
+            CompletableFuture<Void> unused = term.leadershipConfirmation()
                     .thenRunAsync(action, dependencies.workers())
                     .whenComplete((done, failure) -> {
                         if (failure != null) {
@@ -359,7 +359,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Runs the action once all progress changes proposed so far are committed, or else fails the request. */
-    void whenCommitted(PendingRequest completion, Runnable action) {
+    void runAfterProgressCommitted(PendingRequest completion, Runnable action) {
         replicator.onCommit(outcome -> {
             if (outcome.isDone()) {
                 action.run();
@@ -422,7 +422,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         deleteOrRestoreGroup(
                 name,
                 nonce -> RestoreOrPurgeDeleted.ofGroup(
-                        now, groupId, step, now + UndoWindow.DELETION.toMillis(), nonce, name),
+                        now, groupId, step, now + UndoWindow.UNDELETE_PERIOD.toMillis(), nonce, name),
                 callback);
     }
 
@@ -442,7 +442,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             term.onGroupDeleted(group);
             replicator.onCommit(outcome -> {
                 if (outcome.isDone()) {
-                    proposeGroupDeleteOrRestore(group, command.apply(term.nextNonce()), callback);
+                    proposeGroupDeleteOrRestore(group, command.apply(term.nextUniqueLeaseNonce()), callback);
                 } else {
                     callback.accept(outcome);
                 }
@@ -527,23 +527,23 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     private void proposeSeek(
             GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
-        long handlesFrom = term.nextNonce();
+        long handlesFrom = term.nextUniqueLeaseNonce();
         // In a FIFO topic, an offset reset must not break ordering. Messages that consumers are still processing
         // therefore stay marked as in flight. This needs a minimum feature level, because older brokers cannot tell
         // such messages from those delivered after the reset.
-        boolean inOrder = policies.retainsFilters()
+        boolean inOrder = deliverySettings.isFilterRetentionEnabled()
                 && leases.topics()
                         .topic(key.topicId())
                         .filter(TopicView::isFifo)
                         .isPresent();
         Map<Integer, QueueProgress> before = dependencies.groupTable().copyProgress(key.group(), key.topicId());
-        boolean received = before.values().stream().anyMatch(QueueProgress::opened);
+        boolean received = before.values().stream().anyMatch(QueueProgress::hasStartOffset);
         offsets.forEach((queueId, offset) -> {
             OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
             QueueProgress known = before.get(queueId);
             List<ProgressChange> changes;
             if (known == null && !received) {
-                changes = plan.initialChanges(!before.isEmpty());
+                changes = plan.changesForNeverReadQueue(!before.isEmpty());
             } else if (known != null && inOrder) {
                 changes = plan.changesForFifoQueue(known, nowMillis());
             } else {
@@ -590,7 +590,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param full tests whether the log has no space for dead-letter messages
      */
     public void deadLetterExpiringMessages(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
-        if (deleted.isEmpty() || !policies.limitsAttempts()) {
+        if (deleted.isEmpty() || !deliverySettings.limitsDeliveryAttempts()) {
             then.run();
             return;
         }
@@ -613,7 +613,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Runs the action on a worker once outstanding progress updates are applied. Only the leader waits. */
-    public void whenApplied(Runnable action) {
+    public void runAfterProgressApplied(Runnable action) {
         Runnable onWorker = () -> dependencies.workers().execute(action);
         term.executeAsLeader(() -> replicator.onCommit(outcome -> onWorker.run()), onWorker);
     }
@@ -659,7 +659,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** Returns the pause that an operator has set for the consumer group, if any. Thread-safe. */
     Optional<Pause> pauseOf(String group) {
-        return policies.pauseOf(group, nowMillis());
+        return deliverySettings.pauseOf(group, nowMillis());
     }
 
     /** Rejects the request and returns true if too many progress updates await replication. Event loop only. */
@@ -677,7 +677,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. Thread-safe. */
     public boolean isLastAttempt(String group, int attempt) {
-        return policies.isLastAttempt(group, attempt);
+        return deliverySettings.isLastAttempt(group, attempt);
     }
 
     /** Returns the backoff status; empty if there is no backoff or this replica is not the leader. Thread-safe. */
@@ -685,8 +685,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return term.backoff(new GroupTopicKey(group, topicId));
     }
 
-    DeliverySettingsResolver policies() {
-        return policies;
+    DeliverySettingsResolver deliverySettings() {
+        return deliverySettings;
     }
 
     DeadLetterMover deadLetters() {
@@ -740,7 +740,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private void releaseLeases(String clientId) {
         long now = nowMillis();
         long visibleAtMillis = now + ConsumeConfig.DEPARTED_CONSUMER_REDELIVERY_DELAY.toMillis();
-        term.consumers().onDisconnected(clientId);
+        term.consumerCrashTracker().onDisconnected(clientId);
         for (ActiveSubscription subscription : List.copyOf(term.subscriptions())) {
             subscription.subscription.leases.adjustForClockJump(now);
             subscription.subscription.releaseClient(clientId, visibleAtMillis);
@@ -762,8 +762,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 releaseLeases(client);
             }
         }
-        term.consumers().evictDisconnected();
-        term.confirmOldLeases();
+        term.consumerCrashTracker().evictDisconnected();
+        term.markOldDeliveriesAsReceived();
         term.refreshBackoffs();
         loop.scheduleAt(loop.nanoTime() + MAINTENANCE_INTERVAL_NANOS, this::runPeriodicMaintenance);
     }
@@ -771,7 +771,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private void dropDeletedTopics() {
         Set<Integer> gone = new HashSet<>();
         term.subscriptions().forEach(subscription -> gone.add(subscription.key.topicId()));
-        gone.addAll(pulls.waitingTopics());
+        gone.addAll(pulls.topicsWithPendingPulls());
         gone.removeIf(topicId -> dependencies.topics().topic(topicId).isPresent());
         gone.forEach(topicId -> {
             term.onTopicDeleted(topicId);

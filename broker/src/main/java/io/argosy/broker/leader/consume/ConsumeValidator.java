@@ -71,6 +71,6 @@ final class ConsumeValidator {
 
         long pollNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(waitMax.toMillis(), pollMaxMillis)));
         long leftNanos = context.deadlineNanos() - nowNanos - ConsumeConfig.RESPONSE_DEADLINE_MARGIN.toNanos();
-        return nowNanos + Math.max(0, Math.min(pollNanos - context.waitedNanos(), leftNanos));
+        return nowNanos + Math.max(0, Math.min(pollNanos - context.alreadyWaitedNanos(), leftNanos));
     }
 }

@@ -126,7 +126,7 @@ public final class ConsumerGroupExpiry {
                     group,
                     expiry.toDays());
         }
-        if (!groups.settings(group).hasEffect(clock.millis()) && !groups.hasReadRetainedMessages(group)) {
+        if (!groups.settings(group).differsFromDefaults(clock.millis()) && !groups.hasReadRetainedMessages(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
             // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
             // just connected.

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 public final class ConsumerMetadataReplicator {
 
     /** Dropping a change beyond this limit is harmless, because the consumer's next request makes it again. */
-    private static final int PENDING_MAX = 10_000;
+    private static final int PENDING_CHANGES_MAX = 10_000;
 
     private final ConsumerMetadataTable records;
     private final CommandProposer proposer;
@@ -33,10 +33,10 @@ public final class ConsumerMetadataReplicator {
     private final Executor workers;
     private final InstantSource clock;
 
-    /** The unreplicated changes of {@link #pendingTerm}, oldest first. */
+    /** The unreplicated changes of {@link #pendingChangesTerm}, oldest first. */
     private final Map<UUID, UpdateConsumerMetadata.Change> pendingChanges = new LinkedHashMap<>();
 
-    private long pendingTerm;
+    private long pendingChangesTerm;
     private boolean proposing;
 
     public ConsumerMetadataReplicator(
@@ -86,7 +86,7 @@ public final class ConsumerMetadataReplicator {
                 return;
             }
             pendingChanges.put(digest, new UpdateConsumerMetadata.Change(user, digest, value));
-            if (pendingChanges.size() > PENDING_MAX) {
+            if (pendingChanges.size() > PENDING_CHANGES_MAX) {
                 dropOldChangesOfBusiestUser();
             }
         }
@@ -117,7 +117,7 @@ public final class ConsumerMetadataReplicator {
                 if (!outcome.isDone()) {
                     return;
                 }
-                changes.forEach(change -> pendingChanges.remove(change.digest(), change));
+                changes.forEach(change -> pendingChanges.remove(change.keyDigest(), change));
             }
             workers.execute(this::flush);
         });
@@ -127,16 +127,16 @@ public final class ConsumerMetadataReplicator {
     private void dropOldChangesOfBusiestUser() {
         List<UpdateConsumerMetadata.Change> changes = Collections.max(
                 pendingChanges.values().stream()
-                        .collect(Collectors.groupingBy(UpdateConsumerMetadata.Change::owner))
+                        .collect(Collectors.groupingBy(UpdateConsumerMetadata.Change::owningUser))
                         .values(),
                 Comparator.comparingInt(List::size));
-        changes.subList(0, (changes.size() + 1) / 2).forEach(change -> pendingChanges.remove(change.digest()));
+        changes.subList(0, (changes.size() + 1) / 2).forEach(change -> pendingChanges.remove(change.keyDigest()));
     }
 
     private void dropChangesOfEarlierTerm() {
         long term = term();
-        if (term != pendingTerm) {
-            pendingTerm = term;
+        if (term != pendingChangesTerm) {
+            pendingChangesTerm = term;
             pendingChanges.clear();
         }
     }

@@ -91,7 +91,7 @@ final class FetchDiskReader {
             return Optional.empty();
         }
         try {
-            lastReadEntries = log.apply(indexesFrom(position));
+            lastReadEntries = log.apply(remainingLogIndexesToRead(position));
         } catch (CorruptEntryException e) {
             if (position == 0) {
                 throw e;
@@ -103,7 +103,7 @@ final class FetchDiskReader {
     }
 
     /** Returns the distinct log indexes to read from disk for the message ranges from this list position on. */
-    private long[] indexesFrom(int position) {
+    private long[] remainingLogIndexesToRead(int position) {
         long[] indexes = new long[ranges.size() - position];
         indexes[0] = ranges.get(position).logIndex();
         int count = 1;

@@ -25,10 +25,10 @@ import java.util.TreeMap;
  *               base
  * </pre>
  *
- * @param minHandleNonce the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
+ * @param lowestValidReceiptHandleNonce the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
  *     rejected
  */
-record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
+record OffsetResetPlan(ResetMode mode, long offset, long lowestValidReceiptHandleNonce) {
 
     /** Limits the skipped messages that stay leased, because their leases must fit in the reset's log entry. */
     static final int SKIPPED_LEASES_MAX = 8192;
@@ -52,13 +52,15 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
      *     messages. If so, the first change is an offset commit, so that lag is computed in the same way for all
      *     queues.
      */
-    List<ProgressChange> initialChanges(boolean pulled) {
+    List<ProgressChange> changesForNeverReadQueue(boolean pulled) {
         ProgressChange commit = new ProgressChange.PullCommitted(offset);
         return pulled ? List.of(commit, toSingleChange()) : List.of(toSingleChange(), commit);
     }
 
     private ProgressChange changeToOffset(long base) {
-        return mode == SEEK ? new ProgressChange.OffsetReset(base, minHandleNonce) : new ProgressChange.Skipped(base);
+        return mode == SEEK
+                ? new ProgressChange.OffsetReset(base, lowestValidReceiptHandleNonce)
+                : new ProgressChange.Skipped(base);
     }
 
     /** Messages that consumers are still processing keep their leases, to preserve ordering. */
@@ -74,24 +76,25 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
         long next = skipped.isEmpty() ? offset : skipped.firstKey();
         changes.add(changeToOffset(next));
         for (Map.Entry<Long, Lease> held : skipped.entrySet()) {
-            addAcked(changes, next, held.getKey());
+            addAckedRange(changes, next, held.getKey());
             changes.add(
-                    new ProgressChange.Leased(held.getKey(), 1, held.getValue().asStale(false)));
+                    new ProgressChange.Leased(held.getKey(), 1, held.getValue().asStaleAfterSeek(false)));
             next = held.getKey() + 1;
         }
-        addAcked(changes, next, offset);
+        addAckedRange(changes, next, offset);
         if (!skipped.isEmpty() && progress.pullOffset().isPresent()) {
             long pulled = progress.pullOffset().getAsLong();
             changes.add(new ProgressChange.PullCommitted(mode == SEEK ? offset : Math.max(pulled, offset)));
         }
         if (mode == SEEK) {
             inWork.tailMap(offset, true)
-                    .forEach((at, lease) -> changes.add(new ProgressChange.Leased(at, 1, lease.asStale(true))));
+                    .forEach(
+                            (at, lease) -> changes.add(new ProgressChange.Leased(at, 1, lease.asStaleAfterSeek(true))));
         }
         return changes;
     }
 
-    private static void addAcked(List<ProgressChange> changes, long first, long end) {
+    private static void addAckedRange(List<ProgressChange> changes, long first, long end) {
         if (first < end) {
             changes.add(new ProgressChange.Acked(first, (int) (end - first)));
         }

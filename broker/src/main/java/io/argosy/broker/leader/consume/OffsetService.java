@@ -31,7 +31,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         ConsumeValidator.validateOffset(offset);
         RecreatedTopicOffsetGuard.ClientPosition reader = consumeService
                 .offsetGuard()
-                .clientPosition(context, topicOf(queue), queue.queueId(), target.remoting());
+                .clientPosition(context, topicOf(queue), queue.queueId(), target.usesRemotingProtocol());
         if (reader.isStaleCommit(offset)) {
             commitStartOfRecreatedTopic(queue, completion);
             return;
@@ -39,12 +39,13 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         reader.onCommitted(offset);
         long before =
                 consumeService.dependencies().groupTable().pullOffset(queue).orElse(offset);
-        if (target.remoting()) {
-            ProgressChange change =
-                    remotingCommit(queue, consumeService.remoting().commit(context, queue, offset));
-            consumeService.onLeaderLoop(completion, () -> propose(queue, change, completion));
+        if (target.usesRemotingProtocol()) {
+            ProgressChange change = progressChangeForRemotingCommit(
+                    queue, consumeService.remotingPullCoordinator().commit(context, queue, offset));
+            consumeService.runOnLeaderLoop(completion, () -> propose(queue, change, completion));
         } else {
-            consumeService.onLeaderLoop(completion, () -> propose(queue, pullCommit(queue, offset), completion));
+            consumeService.runOnLeaderLoop(
+                    completion, () -> propose(queue, progressChangeForPullCommit(queue, offset), completion));
         }
         consumeService.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int)
                 Math.max(0, offset - before));
@@ -55,7 +56,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         if (consumeService.dependencies().groupTable().copyProgress(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);
         } else {
-            consumeService.onLeaderLoop(
+            consumeService.runOnLeaderLoop(
                     completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
         }
     }
@@ -67,13 +68,15 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
      *
      * <p>An operator's offset reset also sets that position, so a commit below it must be a reset itself.
      */
-    private ProgressChange remotingCommit(GroupQueueKey queue, long offset) {
+    private ProgressChange progressChangeForRemotingCommit(GroupQueueKey queue, long offset) {
         QueueProgress progress = progressOf(queue);
-        long position = progress.opened() ? progress.resumeOffset().orElseThrow() : progress.baseOffset();
+        long position = progress.hasStartOffset() ? progress.resumeOffset().orElseThrow() : progress.baseOffset();
         if (offset < position) {
-            return new ProgressChange.OffsetReset(offset, progress.minValidNonce());
+            return new ProgressChange.OffsetReset(offset, progress.minValidReceiptNonce());
         }
-        return progress.opened() ? new ProgressChange.Skipped(offset) : new ProgressChange.PullCommitted(offset);
+        return progress.hasStartOffset()
+                ? new ProgressChange.Skipped(offset)
+                : new ProgressChange.PullCommitted(offset);
     }
 
     /**
@@ -81,13 +84,13 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
      * below an operator's offset reset is a reset itself, so that lag and retention count the messages as unread again.
      * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead.
      */
-    private ProgressChange pullCommit(GroupQueueKey queue, long offset) {
+    private ProgressChange progressChangeForPullCommit(GroupQueueKey queue, long offset) {
         if (!consumeService.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
             QueueProgress progress = progressOf(queue);
-            boolean onlyCommits = !progress.opened()
+            boolean onlyCommits = !progress.hasStartOffset()
                     || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.baseOffset());
             if (onlyCommits && offset < progress.baseOffset()) {
-                return new ProgressChange.OffsetReset(offset, progress.minValidNonce());
+                return new ProgressChange.OffsetReset(offset, progress.minValidReceiptNonce());
             }
         }
         return new ProgressChange.PullCommitted(offset);
@@ -109,23 +112,25 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             // continue at the committed offset.
             consumeService.term().reopen(key);
         }
-        consumeService.whenCommitted(completion, () -> completion.complete(EmptyResult.DONE));
+        consumeService.runAfterProgressCommitted(completion, () -> completion.complete(EmptyResult.DONE));
     }
 
     @Override
     public void fetchCommitted(CallContext context, GroupQueue target, Completion<Long> completion) {
         GroupQueueKey queue = authorize(context, target);
         TopicView topic = topicOf(queue);
-        if (target.remoting()) {
+        if (target.usesRemotingProtocol()) {
             consumeService
                     .offsetGuard()
                     .clientPosition(context, topic, queue.queueId(), true)
                     .clear();
         }
-        Runnable respond = () -> respondWithOffset(context, queue, target.remoting(), completion);
-        consumeService.afterQuorumRound(
+        Runnable respond = () -> respondWithOffset(context, queue, target.usesRemotingProtocol(), completion);
+        consumeService.runAfterLeadershipConfirmed(
                 completion,
-                () -> consumeService.starts().commitIfStartingAtLatest(queue.group(), topic, completion, respond));
+                () -> consumeService
+                        .startOffsetResolver()
+                        .commitIfStartingAtLatest(queue.group(), topic, completion, respond));
     }
 
     private void respondWithOffset(
@@ -138,11 +143,13 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
                         .orElse(OptionalLong.empty())
                 : groupTable.pullOffset(queue);
         if (offset.isEmpty() && remoting) {
-            offset = consumeService.starts().earliestStartOffset(queue);
+            offset = consumeService.startOffsetResolver().earliestStartOffset(queue);
         }
         if (offset.isPresent()) {
-            long resumeOffset =
-                    consumeService.remoting().resumeOffset(context, queue).orElse(0);
+            long resumeOffset = consumeService
+                    .remotingPullCoordinator()
+                    .resumeOffset(context, queue)
+                    .orElse(0);
             completion.complete(Math.max(offset.getAsLong(), resumeOffset));
         } else {
             completion.reject(
@@ -159,7 +166,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
             // Report offset 0 instead of an error. Clients see a dead-letter topic in the routing metadata even before
             // its first message has created it.
-            consumeService.afterQuorumRound(completion, () -> completion.complete(0L));
+            consumeService.runAfterLeadershipConfirmed(completion, () -> completion.complete(0L));
             return;
         }
         TopicView topic = found.orElseThrow(() -> TopicAccessChecker.notFound(name));
@@ -168,7 +175,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
         }
-        consumeService.afterQuorumRound(
+        consumeService.runAfterLeadershipConfirmed(
                 completion, () -> completion.complete(offsetOf(query, topic.topicId(), queueId)));
     }
 

@@ -56,7 +56,7 @@ final class PullService implements PullByOffsetApi {
     public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
         consumeService.enableAppendNotifications();
         PendingPull pull = new PendingPull(request, context, completion);
-        consumeService.onLeaderLoop(completion, pull::read);
+        consumeService.runOnLeaderLoop(completion, pull::read);
     }
 
     // ---- on the event loop ----
@@ -78,7 +78,7 @@ final class PullService implements PullByOffsetApi {
         failPendingPulls(queue -> true, pull -> pull.completion.notLeader());
     }
 
-    List<Integer> waitingTopics() {
+    List<Integer> topicsWithPendingPulls() {
         return pullsByQueue.keySet().stream().map(QueueKey::topicId).toList();
     }
 
@@ -105,7 +105,7 @@ final class PullService implements PullByOffsetApi {
         private final TopicView topic;
         private final int queueId;
         private final MessageFilter filter;
-        private final boolean remoting;
+        private final boolean usesRemotingProtocol;
 
         /**
          * The client's last read position in the queue, which is tracked to detect offsets from a deleted topic of the
@@ -137,11 +137,12 @@ final class PullService implements PullByOffsetApi {
                     context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.validateQueueId(topic, request.queue());
             this.filter = request.filter().compile();
-            this.remoting = request.mode() == PullMode.REMOTING_CONSUMER;
+            this.usesRemotingProtocol = request.mode() == PullMode.REMOTING_CONSUMER;
             this.requestedOffset = ConsumeValidator.validateOffset(request.offset());
             this.nextOffset = requestedOffset;
             this.clientPosition = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolConsumerGroup(group)
-                    ? Optional.of(consumeService.offsetGuard().clientPosition(context, topic, queueId, remoting))
+                    ? Optional.of(
+                            consumeService.offsetGuard().clientPosition(context, topic, queueId, usesRemotingProtocol))
                     : Optional.empty();
             this.messagesMax = ConsumeValidator.clampBatchSize(request.messagesMax());
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
@@ -181,8 +182,8 @@ final class PullService implements PullByOffsetApi {
                             .isPresent()) {
                 memory.release();
                 completion.complete(PullResult.empty(
-                        remoting ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
-                        RecreatedTopicOffsetGuard.recreatedText(
+                        usesRemotingProtocol ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
+                        RecreatedTopicOffsetGuard.topicRecreatedErrorText(
                                 Namespaces.stripPrefix(context.namespace(), topic.name()), requestedOffset, min),
                         min));
                 return;
@@ -191,7 +192,7 @@ final class PullService implements PullByOffsetApi {
             if (nextOffset > max && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
-                consumeService.afterQuorumRound(completion, () -> {
+                consumeService.runAfterLeadershipConfirmed(completion, () -> {
                     leaderConfirmed = true;
                     load();
                 });
@@ -231,7 +232,7 @@ final class PullService implements PullByOffsetApi {
          * libraries would pass an error on to the application.
          */
         private void respondPaused(Pause pause) {
-            if (remoting) {
+            if (usesRemotingProtocol) {
                 completion.reject(ErrorCode.FORBIDDEN, ReceiveOperation.pausedText(pause));
                 return;
             }
@@ -242,8 +243,9 @@ final class PullService implements PullByOffsetApi {
         }
 
         private CompletableFuture<ScanResult> scanQueue(long max) {
-            MessageFilter applied =
-                    remoting ? consumeService.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
+            MessageFilter applied = usesRemotingProtocol
+                    ? consumeService.remotingPullCoordinator().filterOfPull(context, group, topic.name(), filter)
+                    : filter;
             long bytesMax = memory.loadBytesMax();
             if (!applied.matchesAll()) {
                 return consumeService
@@ -296,9 +298,9 @@ final class PullService implements PullByOffsetApi {
                         message.bytes(),
                         DeliveryMetadata.forPull(localName, queueId, message.offset(), message.timestampMillis())));
             }
-            if (remoting) {
+            if (usesRemotingProtocol) {
                 consumeService
-                        .remoting()
+                        .remotingPullCoordinator()
                         .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
             }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
@@ -307,9 +309,9 @@ final class PullService implements PullByOffsetApi {
         }
 
         private boolean isRetryForOtherMembers(StoredMessage message) {
-            return remoting
+            return usesRemotingProtocol
                     && topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                    && consumeService.remoting().isRetryForOtherMembers(context, group, message);
+                    && consumeService.remotingPullCoordinator().isRetryForOtherMembers(context, group, message);
         }
 
         private void awaitMemory() {

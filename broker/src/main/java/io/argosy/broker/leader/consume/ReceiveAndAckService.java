@@ -56,7 +56,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
         consumeService.enableAppendNotifications();
         try {
-            consumeService.onLeaderLoop(
+            consumeService.runOnLeaderLoop(
                     completion, new ReceiveOperation(consumeService, request, context, completion)::start);
         } catch (BrokerError error) {
             String topic = request.source().topic();
@@ -68,7 +68,9 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             long sinceNanos = loop.nanoTime();
             long untilNanos = ConsumeValidator.pollUntilNanos(request.waitMax(), context, sinceNanos);
             Runnable again = () -> receive(
-                    context.withWaitTime(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
+                    context.withWaitTime(context.alreadyWaitedNanos() + loop.nanoTime() - sinceNanos),
+                    request,
+                    completion);
             loop.execute(() -> topicWaiters.await(
                     topic,
                     request.source().group(),
@@ -114,7 +116,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     private void renew(
             List<String> handles, CallContext context, ActiveSubscription subscription, Completion<BitSet> completion) {
-        if (!consumeService.policies().hasAckTimeouts()) {
+        if (!consumeService.deliverySettings().hasAckTimeouts()) {
             completion.reject(
                     ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
             return;
@@ -132,7 +134,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             }
         }
         subscription.wake();
-        complete(ended, completion);
+        respondAfterCommit(ended, completion);
     }
 
     /**
@@ -140,13 +142,13 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      * as invalid, a quorum must first confirm the leadership. A deposed leader could be wrong about the handle, and the
      * consumer would then drop the message by mistake.
      */
-    private void complete(BitSet invalid, Completion<BitSet> completion) {
+    private void respondAfterCommit(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
         afterCommit(invalid.isEmpty() ? respond : () -> afterLeadershipConfirmed(respond, completion), completion);
     }
 
     private void withSubscription(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
-        consumeService.onLeaderLoop(
+        consumeService.runOnLeaderLoop(
                 completion,
                 () -> consumeService
                         .term()
@@ -163,7 +165,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             invalid.set(i, handle.isEmpty() || !ack(handle.get(), subscription));
         }
         subscription.wake();
-        complete(invalid, completion);
+        respondAfterCommit(invalid, completion);
     }
 
     /** Returns true on success or if the message was already acknowledged, and false if the handle is invalid. */
@@ -176,7 +178,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             }
             case ACKNOWLEDGED -> true;
             case INVALID ->
-                consumeService.policies().hasAckTimeouts()
+                consumeService.deliverySettings().hasAckTimeouts()
                         && subscription.subscription.leases.ackExpiredLease(handle, now);
         };
     }
@@ -195,7 +197,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
                 .filter(known -> subscription.subscription.leases.validateHandle(known, now) == HandleStatus.VALID);
         if (handle.isEmpty()) {
             subscription.wake();
-            rejectHandle(completion);
+            rejectReceiptHandle(completion);
             return;
         }
         ReceiptHandle changed = changeLease(handle.get(), invisibleMillis, change, context, subscription);
@@ -209,7 +211,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      * may have invalidated the handle. The error is therefore sent only after all outstanding changes are committed and
      * a quorum has confirmed the leadership.
      */
-    private void rejectHandle(PendingRequest completion) {
+    private void rejectReceiptHandle(PendingRequest completion) {
         Runnable reject =
                 () -> completion.reject(ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired");
         afterCommit(() -> afterLeadershipConfirmed(reject, completion), completion);
@@ -233,13 +235,16 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** Required before treating a receipt handle as invalid, because a newer leader may have issued it. */
     private void afterLeadershipConfirmed(Runnable callback, PendingRequest completion) {
-        CompletableFuture<Void> unused = consumeService.term().confirmation().whenComplete((done, failure) -> {
-            if (failure == null) {
-                callback.run();
-            } else {
-                completion.notLeader();
-            }
-        });
+        CompletableFuture<Void> unused = consumeService
+                .term()
+                .leadershipConfirmation()
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        callback.run();
+                    } else {
+                        completion.notLeader();
+                    }
+                });
     }
 
     /**
@@ -254,9 +259,11 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             CallContext context,
             ActiveSubscription subscription) {
         String failure =
-                consumeService.dependencies().retryFeatures().recordsFailures().getAsBoolean() ? change.failure() : "";
+                consumeService.dependencies().retryFeatures().recordsFailures().getAsBoolean()
+                        ? change.failureReason()
+                        : "";
         long now = consumeService.nowMillis();
-        long nonce = consumeService.term().nextNonce();
+        long nonce = consumeService.term().nextUniqueLeaseNonce();
         long invisibleMillis = requestedMillis;
         if (handle.autoRenew()) {
             subscription.subscription.leases.onNacked(handle);
@@ -266,7 +273,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             invisibleMillis = subscription.backoff.isActive() || subscription.subscription.leases.isLastAttempt(handle)
                     ? 0
                     : consumeService
-                            .policies()
+                            .deliverySettings()
                             .retryDelayMillis(
                                     subscription.key.group(),
                                     handle.attempt(),
@@ -283,7 +290,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         Target target = authorize(context, source);
         ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, consumeService.brokerGroup())
                 .orElseThrow(() -> new BrokerError(ErrorCode.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
-        if (!consumeService.policies().limitsAttempts()) {
+        if (!consumeService.deliverySettings().limitsDeliveryAttempts()) {
             throw new BrokerError(
                     ErrorCode.UNSUPPORTED,
                     "dead-letter queues need a higher feature level: run 'argosy raft features' to see what"

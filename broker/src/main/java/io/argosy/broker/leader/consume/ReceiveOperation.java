@@ -63,7 +63,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * the cluster. Such a consumer polls the broker groups one at a time. It should not wait long at an empty broker
      * group while another one has a backlog.
      */
-    private static final long DRAINING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long POLL_LIMIT_WHILE_DRAINING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ConsumeService consumeService;
     private final String group;
@@ -75,7 +75,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     /** The invisible duration that a RocketMQ SimpleConsumer has requested; 0 for a push consumer. */
     private final long invisibleMillis;
 
-    private final long attemptKey;
+    private final long receiveAttemptKey;
     private final long pollUntilNanos;
     private final String clientId;
     private final MessageFilter filter;
@@ -83,7 +83,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final Completion<List<DeliveredMessage>> completion;
     private final ResponseMemoryReservation memory;
 
-    private Optional<ActiveSubscription> active = Optional.empty();
+    private Optional<ActiveSubscription> activeSubscription = Optional.empty();
     private Optional<EventLoop.Timer> timeout = Optional.empty();
     private boolean parked;
     private boolean finished;
@@ -112,10 +112,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 ? 0
                 : ConsumeValidator.validateInvisibleMillis(
                         request.invisibleDuration(), ConsumeValidator.RECEIVE_INVISIBLE_MILLIS_MIN);
-        this.attemptKey = request.attemptId().isEmpty()
+        this.receiveAttemptKey = request.attemptId().isEmpty()
                 ? 0
                 : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
-        long arrivalNanos = consumeService.loop().nanoTime() - context.waitedNanos();
+        long arrivalNanos = consumeService.loop().nanoTime() - context.alreadyWaitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
                 request.waitMax(), context, consumeService.loop().nanoTime());
         long limitNanos = autoRenew ? Long.MAX_VALUE : pollLimitNanos();
@@ -127,13 +127,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * topic, the time is limited, because the consumer polls them one at a time and the next one may have messages.
      */
     private long pollLimitNanos() {
-        List<TopicQueues> others = consumeService.remoteQueuesOf(topic.name());
+        List<TopicQueues> others = consumeService.queuesInOtherBrokerGroups(topic.name());
         if (others.isEmpty()) {
             return Long.MAX_VALUE;
         }
         boolean drains = consumeService.dependencies().topics().brokerGroupStage() != BrokerGroupStage.SERVING
                 || others.stream().anyMatch(placement -> placement.group().draining());
-        return drains ? DRAINING_POLL_NANOS : POLL_LIMIT_NANOS;
+        return drains ? POLL_LIMIT_WHILE_DRAINING_NANOS : POLL_LIMIT_NANOS;
     }
 
     /** Starts the request. Must be called on the event loop while this replica is the leader. */
@@ -143,8 +143,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void onSubscriptionReady(ActiveSubscription opened) {
-        active = Optional.of(opened);
-        consumeService.term().consumers().onPolled(clientId);
+        activeSubscription = Optional.of(opened);
+        consumeService.term().consumerCrashTracker().onPolled(clientId);
         opened.subscription.leases.expire(consumeService.nowMillis());
         if (consumeService.replicator().isOverloaded()) {
             reject(ProgressReplicator.overloadError());
@@ -180,7 +180,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     /** Removes this receive request from the list of waiting long polls, after it has timed out or was cancelled. */
     private void stopWaiting() {
-        active.ifPresent(opened -> opened.waiters.remove(this));
+        activeSubscription.ifPresent(opened -> opened.waiters.remove(this));
         unpark();
     }
 
@@ -209,16 +209,16 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 return true;
             }
         }
-        ActiveSubscription opened = active.orElseThrow();
+        ActiveSubscription opened = activeSubscription.orElseThrow();
         SubscriptionDispatcher subscription = opened.subscription;
         long now = consumeService.nowMillis();
-        if (consumeService.policies().pauseOf(group, now).isPresent()
+        if (consumeService.deliverySettings().pauseOf(group, now).isPresent()
                 || consumeService.isReadViaRemoting(group, topic.name())) {
             opened.retrySoon();
             return false;
         }
         SubscriptionDispatcher.LeaseRequest claim = leaseRequest(now);
-        LeasedBatch delivery = subscription.leases.leasesForRetry(claim, now);
+        LeasedBatch delivery = subscription.leases.leasesForRetriedReceive(claim, now);
         boolean hasMessages = !delivery.isEmpty() || subscription.hasMessages();
         if (hasMessages && !memory.reserve()) {
             awaitMemory();
@@ -228,13 +228,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             delivery = subscription.lease(claim);
         }
         if (delivery.isEmpty()) {
-            if (consumeService.term().consumers().isInPoisonProbe(clientId)) {
+            if (consumeService.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId)) {
                 // This consumer is already processing a message that is suspected of crashing consumers. It gets only
                 // one such message at a time, so check again soon.
                 opened.retrySoon();
             }
             if (opened.backoff.isActive()) {
-                opened.scheduleProbe();
+                opened.scheduleBackoffProbe();
             }
             memory.release();
             SubscriptionDispatcher.StallReason shortage = subscription.stallReason();
@@ -262,19 +262,21 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (!autoRenew) {
             kind = Lease.Kind.TIMED;
             leaseMillis = invisibleMillis;
-        } else if (clientRenewsLeases && consumeService.policies().hasAckTimeouts()) {
+        } else if (clientRenewsLeases && consumeService.deliverySettings().hasAckTimeouts()) {
             kind = Lease.Kind.RENEWABLE;
             leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();
         } else {
             kind = Lease.Kind.PUSH;
-            leaseMillis =
-                    consumeService.policies().ackTimeout(group, topic.isFifo()).toMillis();
+            leaseMillis = consumeService
+                    .deliverySettings()
+                    .ackTimeout(group, topic.isFifo())
+                    .toMillis();
         }
-        long nonce = consumeService.term().nextNonce();
+        long nonce = consumeService.term().nextUniqueLeaseNonce();
         // Each lease (record of a delivered message) stores a key that identifies the receive request. The key 0 is
         // reserved to mean that the consumer has certainly received the message. If a push consumer's request has no
         // ID, its key would be 0, so use the lease's unique number (nonce) instead.
-        long key = attemptKey == 0 && autoRenew ? nonce : attemptKey;
+        long key = receiveAttemptKey == 0 && autoRenew ? nonce : receiveAttemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
                 messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
     }
@@ -283,12 +285,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         unpark();
         memory.await(consumeService.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
             reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED_TEXT);
-            active.orElseThrow().wake();
+            activeSubscription.orElseThrow().wake();
         });
     }
 
     private void onMemoryReserved() {
-        ActiveSubscription opened = active.orElseThrow();
+        ActiveSubscription opened = activeSubscription.orElseThrow();
         if (opened.closed()) {
             memory.release();
             completion.notLeader();
@@ -326,9 +328,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                     "remoting consumers of the group are reading this topic: stop them before using this client");
             return;
         }
-        SubscriptionDispatcher subscription = active.orElseThrow().subscription;
+        SubscriptionDispatcher subscription = activeSubscription.orElseThrow().subscription;
         Optional<FailingConsumerBackoff.BackoffStatus> waiting =
-                active.orElseThrow().backoff.status();
+                activeSubscription.orElseThrow().backoff.status();
         if (waiting.isPresent() && subscription.hasMessages()) {
             reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
@@ -371,11 +373,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void deliver(LeasedBatch delivery) {
         finished = true;
-        if (active.orElseThrow().subscription.isFifo()) {
+        if (activeSubscription.orElseThrow().subscription.isFifo()) {
             deliverAfterLeasesCommit(delivery);
             return;
         }
-        CompletableFuture<Void> confirmed = consumeService.term().confirmation();
+        CompletableFuture<Void> confirmed = consumeService.term().leadershipConfirmation();
         workers().execute(() -> loadAndRespond(delivery, confirmed));
     }
 
@@ -444,7 +446,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private DeliveredMessage toDeliveredMessage(LeasedRange slice, StoredMessage message) {
-        long groupHash = active.orElseThrow().subscription.leases.groupHash();
+        long groupHash = activeSubscription.orElseThrow().subscription.leases.consumerGroupHash();
         String handle = ReceiptHandle.of(slice.queue().key, groupHash, message.offset(), slice.lease())
                 .encode(consumeService.brokerGroup());
         return new DeliveredMessage(
@@ -461,7 +463,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     /** Releases the leased messages that were never sent. Then retries or fails the request if it is unanswered. */
     private void revokeLeases(LeasedBatch delivery, Optional<LeasedMessageLoader> loading, boolean answered) {
-        ActiveSubscription opened = active.orElseThrow();
+        ActiveSubscription opened = activeSubscription.orElseThrow();
         if (opened.closed()) {
             reloadSubscription(() -> revokeLeases(delivery, loading, answered), () -> {
                 consumeService.term().responses().remove(delivery);
@@ -535,7 +537,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return;
         }
         Consumer<ActiveSubscription> entered = opened -> {
-            active = Optional.of(opened);
+            activeSubscription = Optional.of(opened);
             action.run();
         };
         term.whenLeading(() -> term.withSubscription(group, topic, entered, notLeader), notLeader);
@@ -570,15 +572,15 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             completion.notLeader();
             // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
             // available to other consumers again.
-            consumeService.loop().execute(() -> revokeUnsent(delivery));
+            consumeService.loop().execute(() -> revokeLeasesOfUnsentMessages(delivery));
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
             consumeService.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
         }
     }
 
-    private void revokeUnsent(LeasedBatch delivery) {
-        ActiveSubscription opened = active.orElseThrow();
+    private void revokeLeasesOfUnsentMessages(LeasedBatch delivery) {
+        ActiveSubscription opened = activeSubscription.orElseThrow();
         if (consumeService.term().responses().remove(delivery) && !opened.closed()) {
             for (LeasedRange slice : delivery.ranges()) {
                 undoLeases(opened, slice, slice.firstOffset(), slice.firstOffset() + slice.count());

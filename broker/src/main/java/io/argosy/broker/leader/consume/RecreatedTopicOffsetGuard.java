@@ -20,7 +20,7 @@ public final class RecreatedTopicOffsetGuard {
      * Each client has a replicated record with the ID of the topic that it last read, in the low 32 bits. This
      * additional bit means that the client may still commit an offset from a deleted topic of the same name.
      */
-    private static final long REDIRECTED = 1L << 32;
+    private static final long MAY_COMMIT_STALE_OFFSETS_BIT = 1L << 32;
 
     /** A client's offset in a deleted topic is not replicated, so a new leader must assume the highest value. */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
@@ -31,7 +31,7 @@ public final class RecreatedTopicOffsetGuard {
      *
      * @param offsetInDeletedTopic the client's last offset in a deleted topic of the same name; 0 once the client has passed
      *     that offset in the recreated topic
-     * @param redirected whether the client may still commit offsets from the deleted topic, which the next leader must
+     * @param mayCommitStaleOffsets whether the client may still commit offsets from the deleted topic, which the next leader must
      *     also know
      * @param term the Raft term of the read, for a RocketMQ remoting consumer. A position from an earlier term may be
      *     outdated, because the consumer may have read from another leader since.
@@ -41,7 +41,7 @@ public final class RecreatedTopicOffsetGuard {
             long requestedOffset,
             long nextOffset,
             long offsetInDeletedTopic,
-            boolean redirected,
+            boolean mayCommitStaleOffsets,
             long term) {
 
         boolean contains(long offset) {
@@ -67,7 +67,7 @@ public final class RecreatedTopicOffsetGuard {
                 remoting);
     }
 
-    static String recreatedText(String topic, long offset, long firstOffset) {
+    static String topicRecreatedErrorText(String topic, long offset, long firstOffset) {
         return "topic " + topic + " was deleted and created again, and offset " + offset
                 + " belongs to the deleted topic; continue at offset " + firstOffset;
     }
@@ -77,15 +77,15 @@ public final class RecreatedTopicOffsetGuard {
 
         private final PerUserLruCache.Key key;
         private final int topicId;
-        private final boolean remoting;
+        private final boolean usesRemotingProtocol;
         private final Optional<ConsumerMetadataReplicator> replicator;
         private final long term;
 
-        private ClientPosition(PerUserLruCache.Key key, int topicId, boolean remoting) {
+        private ClientPosition(PerUserLruCache.Key key, int topicId, boolean usesRemotingProtocol) {
             this.key = key;
             this.topicId = topicId;
-            this.remoting = remoting;
-            this.replicator = metadataReplicator.filter(consumers -> remoting && consumers.isEnabled());
+            this.usesRemotingProtocol = usesRemotingProtocol;
+            this.replicator = metadataReplicator.filter(consumers -> usesRemotingProtocol && consumers.isEnabled());
             this.term = replicator.map(ConsumerMetadataReplicator::term).orElse(0L);
         }
 
@@ -105,7 +105,7 @@ public final class RecreatedTopicOffsetGuard {
             return lastPosition()
                     .filter(last -> last.topicId != topicId
                             ? offset <= last.nextOffset
-                            : remoting && last.nextOffset < offset && offset <= last.offsetInDeletedTopic)
+                            : usesRemotingProtocol && last.nextOffset < offset && offset <= last.offsetInDeletedTopic)
                     .isPresent();
         }
 
@@ -117,7 +117,7 @@ public final class RecreatedTopicOffsetGuard {
                     .orElse(0L);
             boolean redirected = deletedOffset != 0
                     && lastPosition()
-                            .filter(known -> known.topicId != topicId || known.redirected)
+                            .filter(known -> known.topicId != topicId || known.mayCommitStaleOffsets)
                             .isPresent();
             store(new Position(topicId, requested, next, deletedOffset, redirected, term));
         }
@@ -130,7 +130,7 @@ public final class RecreatedTopicOffsetGuard {
          */
         void onCommitted(long offset) {
             lastPosition()
-                    .filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
+                    .filter(last -> offset > 0 && last.topicId == topicId && last.mayCommitStaleOffsets)
                     .ifPresent(last -> {
                         long deletedOffset =
                                 last.offsetInDeletedTopic == UNKNOWN_OFFSET ? 0 : last.offsetInDeletedTopic;
@@ -140,7 +140,7 @@ public final class RecreatedTopicOffsetGuard {
 
         private void store(Position position) {
             positions.put(key, position);
-            long value = position.redirected ? topicId + REDIRECTED : topicId;
+            long value = position.mayCommitStaleOffsets ? topicId + MAY_COMMIT_STALE_OFFSETS_BIT : topicId;
             replicator.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
@@ -163,7 +163,7 @@ public final class RecreatedTopicOffsetGuard {
         /** An earlier leader's record has only a topic ID, so the offset in a deleted topic is unknown. */
         private Position positionFromRecord(long recorded) {
             int recordedId = (int) recorded;
-            boolean redirected = recorded >= REDIRECTED;
+            boolean redirected = recorded >= MAY_COMMIT_STALE_OFFSETS_BIT;
             return recordedId == topicId
                     ? new Position(topicId, 0, 0, redirected ? UNKNOWN_OFFSET : 0, redirected, term)
                     : new Position(recordedId, 0, UNKNOWN_OFFSET, 0, false, term);

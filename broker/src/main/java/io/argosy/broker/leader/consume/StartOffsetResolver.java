@@ -42,7 +42,7 @@ final class StartOffsetResolver {
     /** If the topic does not exist yet, makes the consumer group start at its first message. Thread-safe. */
     void onSubscribed(String group, String topic) {
         if (service.dependencies().topics().topic(topic).isEmpty()
-                && service.policies().startsAtLatest(group)) {
+                && service.deliverySettings().startsAtLatest(group)) {
             awaitedTopics.put(PerUserLruCache.key(group, topic), true);
         }
     }
@@ -54,7 +54,7 @@ final class StartOffsetResolver {
      */
     void commitIfStartingAtLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                || !service.policies().startsAtLatest(group)
+                || !service.deliverySettings().startsAtLatest(group)
                 || service.dependencies().groupTable().hasProgress(group, topic.topicId())) {
             action.run();
             return;
@@ -72,7 +72,7 @@ final class StartOffsetResolver {
             service.dependencies().workers().execute(action);
         };
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
-        service.onLeaderLoop(completion, () -> commit(key, starts, completion, committed));
+        service.runOnLeaderLoop(completion, () -> commit(key, starts, completion, committed));
     }
 
     private void commit(GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {
@@ -87,7 +87,7 @@ final class StartOffsetResolver {
             }
             replicator.onCommit(outcome -> proposedKeys.remove(key));
         }
-        service.whenCommitted(completion, committed);
+        service.runAfterProgressCommitted(completion, committed);
     }
 
     /**

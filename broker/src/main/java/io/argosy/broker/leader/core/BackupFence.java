@@ -129,8 +129,8 @@ public final class BackupFence {
             }
 
             @Override
-            public BrokerError denial(Caller caller, AccessPermission missing) {
-                return authorizer.denial(caller, missing);
+            public BrokerError permissionDeniedError(Caller caller, AccessPermission missing) {
+                return authorizer.permissionDeniedError(caller, missing);
             }
         };
     }

@@ -43,7 +43,7 @@ public final class LeaderMemoryBudget {
         PRODUCER_QUESTIONS("producer_questions");
 
         private final String label;
-        private final int divisor;
+        private final int totalBudgetDivisor;
 
         Category(String label) {
             this(label, 2);
@@ -52,11 +52,11 @@ public final class LeaderMemoryBudget {
         /**
          * Creates a category.
          *
-         * @param divisor the category may take at most {@code 1/parts} of the total memory
+         * @param totalBudgetDivisor the category may take at most {@code 1/parts} of the total memory
          */
-        Category(String label, int divisor) {
+        Category(String label, int totalBudgetDivisor) {
             this.label = label;
-            this.divisor = divisor;
+            this.totalBudgetDivisor = totalBudgetDivisor;
         }
 
         /** Returns the value of the metric label that identifies this memory category. */
@@ -72,7 +72,7 @@ public final class LeaderMemoryBudget {
     public LeaderMemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
         for (Category use : Category.values()) {
-            accounts.put(use, new Account(maxBytes / use.divisor));
+            accounts.put(use, new Account(maxBytes / use.totalBudgetDivisor));
         }
     }
 
@@ -84,7 +84,7 @@ public final class LeaderMemoryBudget {
         return maxBytes;
     }
 
-    public Account of(Category use) {
+    public Account accountFor(Category use) {
         return Objects.requireNonNull(accounts.get(use));
     }
 
@@ -94,7 +94,7 @@ public final class LeaderMemoryBudget {
         /** The bytes reserved in this category, summed over all users. */
         private final AtomicLong categoryBytes;
 
-        private final long ownMaxBytes;
+        private final long accountMaxBytes;
         private final Map<String, Account> accountsByUser;
 
         /** Excludes the bytes that other users have reserved in the same category. */
@@ -102,16 +102,16 @@ public final class LeaderMemoryBudget {
 
         private final boolean isUserAccount;
 
-        private Account(long ownMaxBytes) {
+        private Account(long accountMaxBytes) {
             this.categoryBytes = new AtomicLong();
-            this.ownMaxBytes = ownMaxBytes;
+            this.accountMaxBytes = accountMaxBytes;
             this.accountsByUser = new ConcurrentHashMap<>();
             this.isUserAccount = false;
         }
 
         private Account(Account whole) {
             this.categoryBytes = whole.categoryBytes;
-            this.ownMaxBytes = whole.ownMaxBytes;
+            this.accountMaxBytes = whole.accountMaxBytes;
             this.accountsByUser = whole.accountsByUser;
             this.isUserAccount = true;
         }
@@ -132,7 +132,8 @@ public final class LeaderMemoryBudget {
          * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
          */
         public boolean tryReserve(long requestedBytes) {
-            if (exceedsFairShare(requestedBytes) || !tryAddWithinLimit(categoryBytes, requestedBytes, ownMaxBytes)) {
+            if (exceedsFairShare(requestedBytes)
+                    || !tryAddWithinLimit(categoryBytes, requestedBytes, accountMaxBytes)) {
                 return false;
             }
             if (!tryAddWithinLimit(usedBytes, requestedBytes, maxBytes)) {
@@ -149,7 +150,7 @@ public final class LeaderMemoryBudget {
         }
 
         private long freeBytes() {
-            return Math.min(ownMaxBytes - categoryBytes.get(), maxBytes - usedBytes.get());
+            return Math.min(accountMaxBytes - categoryBytes.get(), maxBytes - usedBytes.get());
         }
 
         private boolean tryAddWithinLimit(AtomicLong sum, long requestedBytes, long max) {

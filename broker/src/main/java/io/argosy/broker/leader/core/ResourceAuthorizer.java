@@ -23,7 +23,7 @@ public interface ResourceAuthorizer {
     /** @throws BrokerError if the caller lacks the permission */
     default void require(Caller caller, Action action, Resource resource, String name) {
         if (!allows(caller, action, resource, name)) {
-            throw denial(caller, new AccessPermission(action, resource, name, false));
+            throw permissionDeniedError(caller, new AccessPermission(action, resource, name, false));
         }
     }
 
@@ -44,7 +44,7 @@ public interface ResourceAuthorizer {
         return Optional.empty();
     }
 
-    default BrokerError denial(Caller caller, AccessPermission missing) {
+    default BrokerError permissionDeniedError(Caller caller, AccessPermission missing) {
         return new BrokerError(FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
     }
 }

@@ -87,7 +87,7 @@ public final class DeadLetterMover {
     }
 
     /** The failure of a move whose message another request has just changed, or retention has deleted. */
-    static final String CONFLICT_TEXT = "another request changed this message concurrently";
+    static final String CONCURRENT_CHANGE_ERROR_TEXT = "another request changed this message concurrently";
 
     /**
      * A request to move one message into or out of a dead-letter queue.
@@ -158,7 +158,7 @@ public final class DeadLetterMover {
     /** Retries a move or reports its problem, which is empty on success. Then starts the next queued move. */
     private void finish(MoveRequest move, String problem) {
         inFlight--;
-        if (move.mode == MoveMode.TO_DLQ_WITH_RETRY && problem.equals(CONFLICT_TEXT)) {
+        if (move.mode == MoveMode.TO_DLQ_WITH_RETRY && problem.equals(CONCURRENT_CHANGE_ERROR_TEXT)) {
             move.onDone.accept(""); // Nothing is left to retry.
         } else if (move.mode != MoveMode.TO_DLQ_WITH_RETRY || problem.isEmpty() || move.active.closed()) {
             move.onDone.accept(problem);
@@ -290,7 +290,7 @@ public final class DeadLetterMover {
                 move,
                 move.mode.isManual()
                         ? "the message was redriven to another consumer group; this group skips it"
-                        : CONFLICT_TEXT);
+                        : CONCURRENT_CHANGE_ERROR_TEXT);
     }
 
     /** Abandons a move, because retention has already deleted the message. */
@@ -298,7 +298,7 @@ public final class DeadLetterMover {
         int queueId = move.queue.queueId();
         updateLeases(
                 move, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId)));
-        finish(move, CONFLICT_TEXT);
+        finish(move, CONCURRENT_CHANGE_ERROR_TEXT);
     }
 
     /** Changes the leases and wakes waiting requests, unless the subscription's state has been discarded. */
@@ -318,9 +318,10 @@ public final class DeadLetterMover {
             updateLeases(move, leases -> leases.onDlqMoveCompleted(move.queue.queueId(), move.offset));
         } else {
             updateLeases(
-                    move, leases -> leases.onDlqMoveCompleted(move.queue.queueId(), move.offset, move.lease.nonce()));
+                    move,
+                    leases -> leases.onDlqMoveCompleted(move.queue.queueId(), move.offset, move.lease.receiptNonce()));
         }
-        finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT_TEXT);
+        finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONCURRENT_CHANGE_ERROR_TEXT);
     }
 
     /** Proposes one step of a move, and fails the move if that fails. The callback runs on the applier thread. */
@@ -348,7 +349,7 @@ public final class DeadLetterMover {
         // Consumers read only queue 0 of a retry topic.
         int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : numericProperty(deadLetter, ORIGIN_QUEUE);
         deadLetter.putProperty(REDRIVE_COUNT, Integer.toString(numericProperty(deadLetter, REDRIVE_COUNT) + 1));
-        DeadLetterProperties.REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
+        DeadLetterProperties.PROPERTIES_REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
         deadLetter.markRedriven(origin.name());
         return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
     }
@@ -393,7 +394,7 @@ public final class DeadLetterMover {
                 .add(bytes, 0, bytes.remaining(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
                 .build();
         ConditionalEnqueue.LeasedMessage source = new ConditionalEnqueue.LeasedMessage(
-                move.queue.group(), move.queue.topicId(), move.queue.queueId(), move.offset, move.lease.nonce());
+                move.queue.group(), move.queue.topicId(), move.queue.queueId(), move.offset, move.lease.receiptNonce());
         if (move.mode == MoveMode.REDRIVE_TO_GROUP) {
             return new ConditionalEnqueue(
                     nowMillis, new ConditionalEnqueue.RedriveToGroup(dlqOwnerGroup(move), source), batch);

@@ -91,8 +91,8 @@ public interface DeadLetterOperations {
      * @param problem the reason for a failure; empty on success
      * @param messageGroup the moved message's message group; empty if it has none or the topic is not FIFO
      * @param clientId the client that received the message last; empty if it was never delivered
-     * @param blockingOffset the offset of another unacknowledged message that still blocks the message group
-     * @param blockingClient the client that last received the message at {@code blockingOffset}
+     * @param blockingFifoMessageOffset the offset of another unacknowledged message that still blocks the message group
+     * @param clientHoldingBlockingMessage the client that last received the message at {@code blockingFifoMessageOffset}
      */
     record MoveResult(
             MoveStatus outcome,
@@ -100,8 +100,8 @@ public interface DeadLetterOperations {
             String messageId,
             String messageGroup,
             String clientId,
-            OptionalLong blockingOffset,
-            String blockingClient) {
+            OptionalLong blockingFifoMessageOffset,
+            String clientHoldingBlockingMessage) {
 
         static MoveResult failure(MoveStatus outcome, String problem) {
             return new MoveResult(outcome, problem, "", "", "", OptionalLong.empty(), "");

@@ -39,9 +39,9 @@ public final class ManualDeadLetterMove {
     private final Consumer<MoveResult> callback;
 
     private EditableMessage message = EditableMessage.empty();
-    private int groupHash;
-    private OptionalLong blockingOffset = OptionalLong.empty();
-    private String blockingClient = "";
+    private int messageGroupHash;
+    private OptionalLong blockingFifoMessageOffset = OptionalLong.empty();
+    private String clientHoldingBlockingMessage = "";
     private int attempts;
 
     private ManualDeadLetterMove(
@@ -81,7 +81,7 @@ public final class ManualDeadLetterMove {
         }
         GroupQueueKey queue = new GroupQueueKey(group, topic.get().topicId(), queueId);
         ManualDeadLetterMove move = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, callback);
-        deadLetters.term.executeAsLeader(move::checkGroup, move::failAsNotLeader);
+        deadLetters.term.executeAsLeader(move::checkGroupConsumesTopic, move::failAsNotLeader);
     }
 
     private void fail(MoveStatus outcome, String problem) {
@@ -92,7 +92,7 @@ public final class ManualDeadLetterMove {
         fail(MoveStatus.NOT_LEADING, "");
     }
 
-    private void checkGroup() {
+    private void checkGroupConsumesTopic() {
         boolean reads = deadLetters.term.isLoaded(new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId()))
                 || !leases.groupTable()
                         .copyProgress(queue.group(), queue.topicId())
@@ -137,7 +137,7 @@ public final class ManualDeadLetterMove {
         if (topic.isFifo()) {
             leases.queueMessages()
                     .visitMessageGroupHashes(
-                            queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
+                            queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> messageGroupHash = hash);
         }
         deadLetters.term.executeAsLeader(
                 () -> deadLetters.term.withSubscription(queue.group(), topic, this::move, this::failAsNotLeader),
@@ -147,19 +147,19 @@ public final class ManualDeadLetterMove {
     private void move(ActiveSubscription active) {
         long now = leases.clock().millis();
         active.subscription.leases.expire(now);
-        blockingOffset = groupHash == 0
+        blockingFifoMessageOffset = messageGroupHash == 0
                 ? OptionalLong.empty()
-                : active.subscription.leases.otherBlockingOffset(queue.queueId(), offset, groupHash);
-        blockingClient = blockingOffset.isEmpty()
+                : active.subscription.leases.otherOffsetBlockingMessageGroup(queue.queueId(), offset, messageGroupHash);
+        clientHoldingBlockingMessage = blockingFifoMessageOffset.isEmpty()
                 ? ""
                 : active.subscription
                         .leases
                         .progress(queue.queueId())
-                        .flatMap(progress -> progress.lease(blockingOffset.getAsLong()))
+                        .flatMap(progress -> progress.lease(blockingFifoMessageOffset.getAsLong()))
                         .map(lease -> ClientKey.clientId(lease.clientId()))
                         .orElse("");
         Optional<Lease> lease = active.subscription.leases.forceLeaseForDlqMove(
-                queue.queueId(), offset, now + LEASE_MILLIS, deadLetters.term.nextNonce());
+                queue.queueId(), offset, now + LEASE_MILLIS, deadLetters.term.nextUniqueLeaseNonce());
         if (lease.isEmpty()) {
             fail(MoveStatus.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
             return;
@@ -174,14 +174,20 @@ public final class ManualDeadLetterMove {
     private void onMoved(ActiveSubscription active, String clientId, String problem) {
         if (active.closed()) {
             failAsNotLeader();
-        } else if (problem.equals(DeadLetterMover.CONFLICT_TEXT) && attempts < ATTEMPTS_MAX) {
+        } else if (problem.equals(DeadLetterMover.CONCURRENT_CHANGE_ERROR_TEXT) && attempts < ATTEMPTS_MAX) {
             move(active);
         } else if (!problem.isEmpty()) {
             fail(MoveStatus.REFUSED, "the message was not moved: " + problem);
         } else {
             String messageGroup = topic.isFifo() ? message.messageGroup() : "";
             callback.accept(new MoveResult(
-                    MoveStatus.DONE, "", message.id(), messageGroup, clientId, blockingOffset, blockingClient));
+                    MoveStatus.DONE,
+                    "",
+                    message.id(),
+                    messageGroup,
+                    clientId,
+                    blockingFifoMessageOffset,
+                    clientHoldingBlockingMessage));
         }
     }
 }

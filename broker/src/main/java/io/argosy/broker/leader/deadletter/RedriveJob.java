@@ -183,7 +183,7 @@ public final class RedriveJob {
         long untilMillis = leases.clock().millis() + LEASE_MILLIS;
         return exists
                 ? active.subscription.leases.forceLeaseForDlqMove(
-                        deadLetter.queueId(), deadLetter.offset(), untilMillis, term.nextNonce())
+                        deadLetter.queueId(), deadLetter.offset(), untilMillis, term.nextUniqueLeaseNonce())
                 : Optional.empty();
     }
 
@@ -191,7 +191,7 @@ public final class RedriveJob {
         remainingCount--;
         if (failure.isEmpty()) {
             movedCount++;
-        } else if (!failure.equals(DeadLetterMover.CONFLICT_TEXT)) {
+        } else if (!failure.equals(DeadLetterMover.CONCURRENT_CHANGE_ERROR_TEXT)) {
             problem = failure;
             remainingCount -= lane.size();
             lane.clear();

@@ -63,7 +63,7 @@ public final class RetentionDeadLetterJob {
     private final DeadLetterMover deadLetters;
     private final BooleanSupplier logFull;
     private final Runnable onDone;
-    private final Deque<Map.Entry<GroupTopicKey, Map<Integer, Long>>> groups = new ArrayDeque<>();
+    private final Deque<Map.Entry<GroupTopicKey, Map<Integer, Long>>> remainingSubscriptions = new ArrayDeque<>();
     private EventLoop.Timer timeout = () -> {};
     private boolean finished;
     private int startedMoveCount;
@@ -79,7 +79,7 @@ public final class RetentionDeadLetterJob {
         deleted.forEach((queue, stays) -> byGroup.computeIfAbsent(
                         new GroupTopicKey(queue.group(), queue.topicId()), key -> new HashMap<>())
                 .put(queue.queueId(), stays));
-        groups.addAll(byGroup.entrySet());
+        remainingSubscriptions.addAll(byGroup.entrySet());
     }
 
     /**
@@ -118,7 +118,7 @@ public final class RetentionDeadLetterJob {
     }
 
     /** Returns whether more messages may be moved. If not, it records why. */
-    private boolean mayContinue() {
+    private boolean mayMoveMoreMessages() {
         if (startedMoveCount >= MOVES_MAX) {
             stopReason = Optional.of("there are too many");
         } else if (logFull.getAsBoolean()) {
@@ -132,11 +132,11 @@ public final class RetentionDeadLetterJob {
     }
 
     private void processNextGroup() {
-        if (groups.isEmpty() || !mayContinue()) {
+        if (remainingSubscriptions.isEmpty() || !mayMoveMoreMessages()) {
             stopReason.filter(reason -> !finished).ifPresentOrElse(this::giveUp, this::finish);
             return;
         }
-        Map.Entry<GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
+        Map.Entry<GroupTopicKey, Map<Integer, Long>> group = remainingSubscriptions.removeFirst();
         GroupTopicKey key = group.getKey();
         Runnable onFinished = () -> leases.loop().execute(this::continueIfLeader);
         // Skip dead-letter topics: their messages are deleted at the end of their retention, and not dead-lettered
@@ -165,7 +165,7 @@ public final class RetentionDeadLetterJob {
 
         private final ActiveSubscription active;
         private final TopicView topic;
-        private final boolean wasLoaded;
+        private final boolean subscriptionWasAlreadyLoaded;
         private final Map<Integer, Long> firstRetainedOffsets;
         private final Runnable onFinished;
         private final Deque<QueueOffset> remainingOffsets = new ArrayDeque<>();
@@ -176,18 +176,18 @@ public final class RetentionDeadLetterJob {
         private String problem = "";
 
         /**
-         * @param wasLoaded whether the consumer group's delivery state for the topic was already in memory; if not, it was
+         * @param subscriptionWasAlreadyLoaded whether the consumer group's delivery state for the topic was already in memory; if not, it was
          *     loaded only for this job and is dropped afterwards
          */
         SubscriptionMoves(
                 ActiveSubscription active,
                 TopicView topic,
                 Map<Integer, Long> firstRetainedOffsets,
-                boolean wasLoaded,
+                boolean subscriptionWasAlreadyLoaded,
                 Runnable onFinished) {
             this.active = active;
             this.topic = topic;
-            this.wasLoaded = wasLoaded;
+            this.subscriptionWasAlreadyLoaded = subscriptionWasAlreadyLoaded;
             this.firstRetainedOffsets = firstRetainedOffsets;
             this.onFinished = onFinished;
         }
@@ -207,7 +207,7 @@ public final class RetentionDeadLetterJob {
         }
 
         private boolean shouldContinue() {
-            return !active.closed() && failedCount < FAILURES_MAX && RetentionDeadLetterJob.this.mayContinue();
+            return !active.closed() && failedCount < FAILURES_MAX && RetentionDeadLetterJob.this.mayMoveMoreMessages();
         }
 
         void moveBatch() {
@@ -247,7 +247,7 @@ public final class RetentionDeadLetterJob {
             inFlight--;
             if (failure.isEmpty()) {
                 movedCount++;
-            } else if (!failure.equals(DeadLetterMover.CONFLICT_TEXT)) {
+            } else if (!failure.equals(DeadLetterMover.CONCURRENT_CHANGE_ERROR_TEXT)) {
                 failedCount++;
                 problem = failure;
             }
@@ -272,7 +272,7 @@ public final class RetentionDeadLetterJob {
             }
             boolean inUse = !active.waiters.isEmpty()
                     || active.subscription.leases.nextExpiryMillis().isPresent();
-            if (!wasLoaded && !inUse && !active.closed()) {
+            if (!subscriptionWasAlreadyLoaded && !inUse && !active.closed()) {
                 deadLetters.term.reopen(active.key);
             }
             onFinished.run();

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The limits for serving consumers. They are set per broker process, and apply only while it is the leader.
  *
- * @param offsetSpanMax how many offsets beyond a queue's first unacknowledged message delivery may advance once the memory
+ * @param offsetsBeyondFirstUnackedMax how many offsets beyond a queue's first unacknowledged message delivery may advance once the memory
  *     for tracking out-of-order acknowledgements is exhausted (design decision D22)
  * @param leasesMax the maximum number of delivered but unacknowledged messages per consumer group and topic. Each takes
  *     about 300 bytes of heap; a separate memory limit applies to all groups together.
@@ -16,7 +16,11 @@ import java.time.Duration;
  *     instead of getting an error
  */
 public record ConsumeConfig(
-        int offsetSpanMax, int leasesMax, int longPollsPerSubscriptionMax, int longPollsMax, boolean autoCreateTopics) {
+        int offsetsBeyondFirstUnackedMax,
+        int leasesMax,
+        int longPollsPerSubscriptionMax,
+        int longPollsMax,
+        boolean autoCreateTopics) {
 
     public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 1024, 100_000, false);
 
@@ -27,7 +31,7 @@ public record ConsumeConfig(
     static final int PENDING_UPDATES_MAX = 200_000;
 
     /** How long an acknowledgement waits for a busy Raft log before it fails with a retryable error. */
-    static final Duration BUSY_TIMEOUT = Duration.ofMillis(2500);
+    static final Duration LOG_BUSY_TIMEOUT = Duration.ofMillis(2500);
 
     /** The delay before a departed consumer's unacknowledged messages are redelivered. */
     public static final Duration DEPARTED_CONSUMER_REDELIVERY_DELAY = Duration.ofSeconds(1);
@@ -39,6 +43,7 @@ public record ConsumeConfig(
     public static final int RESPONSE_BYTES_MAX = 8 << 20;
 
     public ConsumeConfig withAutoCreateTopics(boolean enabled) {
-        return new ConsumeConfig(offsetSpanMax, leasesMax, longPollsPerSubscriptionMax, longPollsMax, enabled);
+        return new ConsumeConfig(
+                offsetsBeyondFirstUnackedMax, leasesMax, longPollsPerSubscriptionMax, longPollsMax, enabled);
     }
 }

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 public final class ConsumerCrashTracker {
 
     /** How long a consumer is observed after it gets a suspected message. Short, because crashes come quickly. */
-    private static final long POISON_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POISON_MESSAGE_TEST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How long a disconnected consumer is remembered. This is longer than it takes to detect a crash. */
     private static final long RETENTION_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -30,7 +30,7 @@ public final class ConsumerCrashTracker {
         /** Reset to 0 when the consumer polls again. */
         int unackedAtDisconnect;
         /** A consumer gets only one suspected message at a time, so that a crash identifies the cause. */
-        Optional<UnackedMessage> poisonSuspect = Optional.empty();
+        Optional<UnackedMessage> suspectedPoisonMessage = Optional.empty();
 
         long poisonProbeStartNanos;
     }
@@ -80,7 +80,8 @@ public final class ConsumerCrashTracker {
     public void onPolled(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!consumer.polling) {
-            consumer.poisonSuspect = Optional.empty(); // The consumer is back, so stop watching it for a crash.
+            consumer.suspectedPoisonMessage =
+                    Optional.empty(); // The consumer is back, so stop watching it for a crash.
         }
         consumer.polling = true;
         consumer.unackedAtDisconnect = 0;
@@ -89,8 +90,8 @@ public final class ConsumerCrashTracker {
     /** Records that the consumer has lost a connection or has terminated. */
     public void onDisconnected(String clientId) {
         ConsumerState consumer = consumer(clientId);
-        if (!isInPoisonProbe(clientId)) {
-            consumer.poisonSuspect = Optional.empty();
+        if (!isTestingSuspectedPoisonMessage(clientId)) {
+            consumer.suspectedPoisonMessage = Optional.empty();
         }
         consumer.polling = false;
         consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount);
@@ -98,7 +99,7 @@ public final class ConsumerCrashTracker {
     }
 
     /** Empty if the consumer has lost no connection, or has polled since. */
-    Optional<Duration> disconnectedFor(String clientId) {
+    Optional<Duration> timeSinceDisconnect(String clientId) {
         return Optional.ofNullable(consumers.get(clientId))
                 .filter(consumer -> !consumer.polling)
                 .flatMap(consumer -> consumer.disconnectedNanos)
@@ -124,51 +125,51 @@ public final class ConsumerCrashTracker {
     // ---- suspected poison messages ----
 
     /** Returns whether the consumer is still being observed for a crash after a suspected poison message. */
-    public boolean isInPoisonProbe(String clientId) {
+    public boolean isTestingSuspectedPoisonMessage(String clientId) {
         ConsumerState consumer = consumer(clientId);
-        return consumer.poisonSuspect.isPresent()
-                && (!consumer.polling || loop.nanoTime() - consumer.poisonProbeStartNanos < POISON_PROBE_NANOS);
+        return consumer.suspectedPoisonMessage.isPresent()
+                && (!consumer.polling || loop.nanoTime() - consumer.poisonProbeStartNanos < POISON_MESSAGE_TEST_NANOS);
     }
 
-    void startPoisonProbe(String clientId, UnackedMessage suspect) {
+    void startPoisonMessageTest(String clientId, UnackedMessage suspect) {
         ConsumerState consumer = consumer(clientId);
-        consumer.poisonSuspect = Optional.of(suspect);
+        consumer.suspectedPoisonMessage = Optional.of(suspect);
         consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
     /** Records an ack or nack, which proves that the message did not crash the consumer. */
-    void onResponded(String clientId, UnackedMessage message) {
+    void onAckOrNack(String clientId, UnackedMessage message) {
         ConsumerState consumer = consumer(clientId);
-        if (consumer.poisonSuspect.filter(message::equals).isPresent()) {
-            consumer.poisonSuspect = Optional.empty();
+        if (consumer.suspectedPoisonMessage.filter(message::equals).isPresent()) {
+            consumer.suspectedPoisonMessage = Optional.empty();
         }
     }
 
     // ---- attempt outcomes ----
 
     /** Determines why a lease expired: the response was lost, or the consumer was too slow or terminated. */
-    DeliveryFailureKind classifyExpiry(UnackedMessage message) {
+    DeliveryFailureKind classifyLeaseExpiry(UnackedMessage message) {
         ConsumerState consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.disconnectedNanos
-                .filter(nanos -> nanos - message.leasedNanos >= 0)
+                .filter(nanos -> nanos - message.leasedAtNanos >= 0)
                 .isPresent();
         boolean responseLost =
                 message.maybeUndelivered || (consumer.polling && (message.lease.autoRenew() || reconnected));
         return responseLost
                 ? DeliveryFailureKind.RESPONSE_LOST
-                : consumer.polling ? DeliveryFailureKind.ACK_TIMEOUT : classifyTermination(message);
+                : consumer.polling ? DeliveryFailureKind.ACK_TIMEOUT : classifyConsumerTermination(message);
     }
 
     /** Determines whether this unacknowledged message probably crashed its terminated consumer. */
-    DeliveryFailureKind classifyTermination(UnackedMessage message) {
+    DeliveryFailureKind classifyConsumerTermination(UnackedMessage message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
         if (closedGracefully.test(clientId)) {
             return DeliveryFailureKind.CONSUMER_CLOSED;
         }
         boolean alone = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount) <= 1;
-        boolean tried = isInPoisonProbe(clientId)
-                && consumer.poisonSuspect.filter(message::equals).isPresent();
+        boolean tried = isTestingSuspectedPoisonMessage(clientId)
+                && consumer.suspectedPoisonMessage.filter(message::equals).isPresent();
         return alone || tried ? DeliveryFailureKind.CONSUMER_DIED : DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL;
     }
 

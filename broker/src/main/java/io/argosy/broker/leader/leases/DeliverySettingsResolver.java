@@ -25,7 +25,7 @@ public record DeliverySettingsResolver(
         BooleanSupplier ackTimeoutsEnabled) {
 
     /** Returns whether delivery attempts are limited, so that messages can be dead-lettered. */
-    public boolean limitsAttempts() {
+    public boolean limitsDeliveryAttempts() {
         return dlqEnabled.getAsBoolean();
     }
 
@@ -40,7 +40,7 @@ public record DeliverySettingsResolver(
     }
 
     /** Returns whether a filter outlasts its last consumer for a while, which all replicas must support. */
-    public boolean retainsFilters() {
+    public boolean isFilterRetentionEnabled() {
         return filterRetentionOn.getAsBoolean();
     }
 
@@ -51,7 +51,7 @@ public record DeliverySettingsResolver(
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. */
     public boolean isLastAttempt(String group, int attempt) {
-        return limitsAttempts() && attempt >= groupTable.settings(group).effectiveAttempts();
+        return limitsDeliveryAttempts() && attempt >= groupTable.settings(group).effectiveDeliveryAttempts();
     }
 
     /** See {@link FailingConsumerBackoff}. */

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Slows down the delivery of one topic to a consumer group whose consumers fail on every message (docs/adr/0025). Runs
  * on the event loop, except for {@link #status}. The state is not replicated.
  *
- * <p>The backoff starts once {@link #FAILED_MESSAGES_MIN} messages have failed and none has succeeded for
+ * <p>The backoff starts once {@link #FAILED_MESSAGES_BEFORE_BACKOFF} messages have failed and none has succeeded for
  * {@link #FAILURE_PERIOD_MILLIS_MIN}. The group then receives only an occasional test message (a trial), which shows whether it
  * has recovered. Failures during the backoff do not count toward a message's attempt limit. The backoff ends with the
  * first acknowledgement, or when an operator disables it.
@@ -24,7 +24,7 @@ public final class FailingConsumerBackoff {
     private static final Logger log = LoggerFactory.getLogger(FailingConsumerBackoff.class);
 
     /** This many distinct messages must fail in a row, so that a few poison messages cannot start the backoff. */
-    private static final int FAILED_MESSAGES_MIN = 5;
+    private static final int FAILED_MESSAGES_BEFORE_BACKOFF = 5;
 
     /** How long every message must fail, counted from the first failure, before the backoff starts. */
     private static final long FAILURE_PERIOD_MILLIS_MIN = 30_000;
@@ -61,8 +61,8 @@ public final class FailingConsumerBackoff {
     private final LongSupplier monotonicMillis;
     private final InstantSource clock;
 
-    /** The messages that have failed since the last success, up to {@link #FAILED_MESSAGES_MIN}. */
-    private final Set<FailedMessage> failed = new HashSet<>();
+    /** The messages that have failed since the last success, up to {@link #FAILED_MESSAGES_BEFORE_BACKOFF}. */
+    private final Set<FailedMessage> failedMessages = new HashSet<>();
 
     /** The recently probed consumers. They take turns, so that one broken consumer does not get all probes. */
     private final Set<String> probedConsumers = new HashSet<>();
@@ -86,11 +86,11 @@ public final class FailingConsumerBackoff {
 
     /** Call this only for failures that would normally count toward the limit on delivery attempts. */
     void failed(int queueId, long offset, DeliveryFailureKind end) {
-        if (failed.isEmpty()) {
+        if (failedMessages.isEmpty()) {
             firstFailureMillis = monotonicMillis.getAsLong();
         }
-        if (failed.size() < FAILED_MESSAGES_MIN) {
-            failed.add(new FailedMessage(queueId, offset));
+        if (failedMessages.size() < FAILED_MESSAGES_BEFORE_BACKOFF) {
+            failedMessages.add(new FailedMessage(queueId, offset));
         }
         lastFailureWasNack = end == DeliveryFailureKind.NACKED;
         status = status.map(before -> new BackoffStatus(before.sinceMillis, lastFailureWasNack));
@@ -98,8 +98,8 @@ public final class FailingConsumerBackoff {
 
     /** Records an acknowledgement, which ends the backoff. */
     void onSuccess() {
-        if (!failed.isEmpty()) {
-            failed.clear();
+        if (!failedMessages.isEmpty()) {
+            failedMessages.clear();
             deactivate("a message has succeeded");
         }
     }
@@ -109,7 +109,7 @@ public final class FailingConsumerBackoff {
      * messages have been failing for long enough, and ends it if the group's settings disable it.
      */
     public boolean isActive() {
-        if (failed.size() < FAILED_MESSAGES_MIN) {
+        if (failedMessages.size() < FAILED_MESSAGES_BEFORE_BACKOFF) {
             return false;
         }
         long failingMillis = monotonicMillis.getAsLong() - firstFailureMillis;
@@ -145,7 +145,7 @@ public final class FailingConsumerBackoff {
         return status;
     }
 
-    boolean mayProbe(String clientId) {
+    boolean mayDeliverProbeMessage(String clientId) {
         boolean hadOne = probedConsumers.contains(clientId);
         otherConsumerIsPolling |= !hadOne;
         return monotonicMillis.getAsLong()

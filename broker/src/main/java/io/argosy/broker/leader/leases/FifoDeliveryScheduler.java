@@ -24,21 +24,21 @@ import java.util.function.LongPredicate;
  * unblocked, its lowest offsets are delivered next. Runs on the event loop.
  *
  * <p>The queue's index is scanned for message groups once, up to {@link #scanEndOffset}, and only as far as needed to find
- * unblocked groups. Each group keeps only its next few undelivered offsets in memory (field {@code offsetWindow}). Its other
- * messages are only counted (field {@code uncachedCount}), and are found by a rescan from offset {@code refillOffset} when those
+ * unblocked groups. Each group keeps only its next few undelivered offsets in memory (field {@code nextOffsetsToDeliver}). Its other
+ * messages are only counted (field {@code uncachedOffsetCount}), and are found by a rescan from offset {@code cacheRefillStartOffset} when those
  * offsets are used up. A blocked group thus takes constant memory and does not delay other groups. For each undelivered
  * offset of a group below {@code scanEndOffset}:
  * <pre>
- * offset &lt; refillOffset:   the offset is in the window
- * offset >= refillOffset:  the offset is counted in uncachedCount, which can be too high, but never too low
+ * offset &lt; cacheRefillStartOffset:   the offset is in the window
+ * offset >= cacheRefillStartOffset:  the offset is counted in uncachedOffsetCount, which can be too high, but never too low
  * </pre>
  */
 final class FifoDeliveryScheduler {
 
-    static final int OFFSET_WINDOW_INITIAL_SIZE = 32;
+    static final int OFFSET_CACHE_INITIAL_SIZE = 32;
 
     /** The maximum size of a refilled window. A response holds at most this many messages, too. */
-    static final int OFFSET_WINDOW_SIZE_MAX = 1024;
+    static final int OFFSET_CACHE_SIZE_MAX = 1024;
 
     /** Scanning ahead stops once this many message groups have a message ready for delivery. */
     private static final int READY_GROUPS_TARGET = 1024;
@@ -47,123 +47,133 @@ final class FifoDeliveryScheduler {
     static final int TRACKED_GROUPS_MIN = 64;
 
     /** The maximum number of messages in one read of the queue's index. */
-    private static final int SCAN_MESSAGES = 4096;
+    private static final int MESSAGES_PER_SCAN = 4096;
 
     /** The estimated heap bytes for one message group, excluding its window. */
     private static final int BYTES_PER_MESSAGE_GROUP = 144;
 
-    private static final int IN_FLIGHT_BYTES = 64;
+    private static final int BYTES_PER_IN_FLIGHT_MESSAGE = 64;
     private static final long[] NO_OFFSETS = {};
 
     /** A range of offsets whose message groups must be looked up in the index. */
     record ScanRange(long from, long limit) {}
 
     /** The undelivered messages with one message group hash. A message without a group has its own instance. */
-    final class PendingGroup {
+    final class PendingMessageGroup {
         private final int hash;
         /**
-         * The next offsets to deliver for this message group, in ascending order, at array indexes {@code head} to
+         * The next offsets to deliver for this message group, in ascending order, at array indexes {@code offsetCacheHead} to
          * {@code tail - 1}. Offsets are removed lazily, so some may already be acknowledged or in flight.
          */
-        private long[] offsetWindow = NO_OFFSETS;
+        private long[] nextOffsetsToDeliver = NO_OFFSETS;
 
-        private int head;
-        private int tail;
-        private long refillOffset;
-        private long uncachedCount;
+        private int offsetCacheHead;
+        private int offsetCacheTail;
+        private long cacheRefillStartOffset;
+        private long uncachedOffsetCount;
         private int inFlightCount;
         private boolean inReadyQueue;
         private boolean removed;
 
-        private PendingGroup(int hash) {
+        private PendingMessageGroup(int hash) {
             this.hash = hash;
         }
 
         private int size() {
-            return tail - head;
+            return offsetCacheTail - offsetCacheHead;
         }
 
         /** Returns the lowest offsets of this message group that await delivery, at most {@code max} of them. */
         List<Long> nextOffsets(int max) {
             List<Long> next = new ArrayList<>();
-            for (int i = head; i < tail && next.size() < max; i++) {
-                if (!isNotPending(offsetWindow[i])) {
-                    next.add(offsetWindow[i]);
+            for (int i = offsetCacheHead; i < offsetCacheTail && next.size() < max; i++) {
+                if (!isNotPending(nextOffsetsToDeliver[i])) {
+                    next.add(nextOffsetsToDeliver[i]);
                 }
             }
             return next;
         }
 
         private void append(long offset) {
-            if (tail == offsetWindow.length) {
-                long[] old = offsetWindow;
-                if (2 * size() >= offsetWindow.length) {
-                    resize(new long[Math.max(2, 2 * offsetWindow.length)]);
+            if (offsetCacheTail == nextOffsetsToDeliver.length) {
+                long[] old = nextOffsetsToDeliver;
+                if (2 * size() >= nextOffsetsToDeliver.length) {
+                    resize(new long[Math.max(2, 2 * nextOffsetsToDeliver.length)]);
                 }
-                System.arraycopy(old, head, offsetWindow, 0, size());
-                tail -= head;
-                head = 0;
+                System.arraycopy(old, offsetCacheHead, nextOffsetsToDeliver, 0, size());
+                offsetCacheTail -= offsetCacheHead;
+                offsetCacheHead = 0;
             }
-            offsetWindow[tail++] = offset;
+            nextOffsetsToDeliver[offsetCacheTail++] = offset;
         }
 
         private void insert(long offset) {
-            int found = Arrays.binarySearch(offsetWindow, head, tail, offset);
+            int found = Arrays.binarySearch(nextOffsetsToDeliver, offsetCacheHead, offsetCacheTail, offset);
             if (found < 0) {
-                int rank = -found - 1 - head;
+                int rank = -found - 1 - offsetCacheHead;
                 append(offset);
-                System.arraycopy(offsetWindow, head + rank, offsetWindow, head + rank + 1, size() - 1 - rank);
-                offsetWindow[head + rank] = offset;
+                System.arraycopy(
+                        nextOffsetsToDeliver,
+                        offsetCacheHead + rank,
+                        nextOffsetsToDeliver,
+                        offsetCacheHead + rank + 1,
+                        size() - 1 - rank);
+                nextOffsetsToDeliver[offsetCacheHead + rank] = offset;
             }
         }
 
         private void remove(long offset) {
-            int found = Arrays.binarySearch(offsetWindow, head, tail, offset);
+            int found = Arrays.binarySearch(nextOffsetsToDeliver, offsetCacheHead, offsetCacheTail, offset);
             if (found >= 0) {
-                System.arraycopy(offsetWindow, head, offsetWindow, head + 1, found - head);
-                head++;
+                System.arraycopy(
+                        nextOffsetsToDeliver,
+                        offsetCacheHead,
+                        nextOffsetsToDeliver,
+                        offsetCacheHead + 1,
+                        found - offsetCacheHead);
+                offsetCacheHead++;
             }
         }
 
-        private void prune() {
-            while (head < tail && isNotPending(offsetWindow[head])) {
-                head++;
+        private void dropLeadingNonPendingOffsets() {
+            while (offsetCacheHead < offsetCacheTail && isNotPending(nextOffsetsToDeliver[offsetCacheHead])) {
+                offsetCacheHead++;
             }
-            if (head == tail) {
-                head = 0;
-                tail = 0;
+            if (offsetCacheHead == offsetCacheTail) {
+                offsetCacheHead = 0;
+                offsetCacheTail = 0;
                 resize(NO_OFFSETS);
             }
         }
 
         private void resize(long[] to) {
-            long more = (long) Long.BYTES * (to.length - offsetWindow.length);
-            windowBytes += more;
+            long more = (long) Long.BYTES * (to.length - nextOffsetsToDeliver.length);
+            offsetCacheBytes += more;
             memory.charge(more);
-            offsetWindow = to;
+            nextOffsetsToDeliver = to;
         }
     }
 
     private final LongPredicate isAcked;
     private final MemoryCharge memory;
-    private final Map<Integer, PendingGroup> groupsByHash = new HashMap<>();
+    private final Map<Integer, PendingMessageGroup> groupsByHash = new HashMap<>();
     /** The messages that are with a consumer or in a retry delay, by offset, each with the group that it blocks. */
-    private final NavigableMap<Long, PendingGroup> groupsByInFlightOffset = new TreeMap<>();
+    private final NavigableMap<Long, PendingMessageGroup> groupsByInFlightOffset = new TreeMap<>();
     /** The offsets of in-flight messages whose message group has not been looked up yet. */
-    private final NavigableSet<Long> unclassifiedOffsets = new TreeSet<>();
+    private final NavigableSet<Long> offsetsWithUnknownMessageGroup = new TreeSet<>();
 
-    private final Deque<PendingGroup> readyGroups = new ArrayDeque<>();
+    private final Deque<PendingMessageGroup> readyGroups = new ArrayDeque<>();
     /** The message groups that have undelivered messages but an empty window. */
-    private final Set<PendingGroup> groupsToRefill = new LinkedHashSet<>();
+    private final Set<PendingMessageGroup> groupsNeedingOffsetCacheRefill = new LinkedHashSet<>();
 
     private int trackedGroupCount;
     private long scanEndOffset;
     private Optional<ScanRange> scan = Optional.empty();
-    private boolean rescanned;
+    private boolean lastScanWasCacheRefill;
     /** Whether the scan in progress began before the last {@link #reset}, so that its result must be ignored. */
     private boolean scanIsStale;
 
-    private long windowBytes;
+    private long offsetCacheBytes;
 
     FifoDeliveryScheduler(long begin, LongPredicate isAcked, MemoryCharge memory) {
         this.scanEndOffset = begin;
@@ -186,8 +196,8 @@ final class FifoDeliveryScheduler {
     /** Returns whether the message groups of more messages below {@code limit} must be looked up. */
     boolean needsScan(long limit) {
         return scan.isEmpty()
-                && (!unclassifiedOffsets.isEmpty()
-                        || !groupsToRefill.isEmpty()
+                && (!offsetsWithUnknownMessageGroup.isEmpty()
+                        || !groupsNeedingOffsetCacheRefill.isEmpty()
                         || (scanEndOffset < limit && readyGroups.size() < READY_GROUPS_TARGET));
     }
 
@@ -198,7 +208,7 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    boolean hasMemory() {
+    boolean hasFreeMemory() {
         return trackedGroupCount < TRACKED_GROUPS_MIN || !memory.isFull();
     }
 
@@ -215,22 +225,24 @@ final class FifoDeliveryScheduler {
             return Optional.empty();
         }
         scanEndOffset = Math.max(scanEndOffset, base);
-        boolean ahead = scanEndOffset < limit && (further || readyGroups.size() < READY_GROUPS_TARGET) && hasMemory();
-        if (!unclassifiedOffsets.isEmpty()) {
-            long first = unclassifiedOffsets.first();
-            Long last = unclassifiedOffsets.lower(first + SCAN_MESSAGES);
+        boolean ahead =
+                scanEndOffset < limit && (further || readyGroups.size() < READY_GROUPS_TARGET) && hasFreeMemory();
+        if (!offsetsWithUnknownMessageGroup.isEmpty()) {
+            long first = offsetsWithUnknownMessageGroup.first();
+            Long last = offsetsWithUnknownMessageGroup.lower(first + MESSAGES_PER_SCAN);
             scan = Optional.of(new ScanRange(first, (last == null ? first : last) + 1));
-        } else if (!groupsToRefill.isEmpty() && !(ahead && rescanned)) {
-            groupsToRefill.forEach(group -> group.refillOffset = Math.max(group.refillOffset, base));
-            long from = groupsToRefill.stream()
-                    .mapToLong(group -> group.refillOffset)
+        } else if (!groupsNeedingOffsetCacheRefill.isEmpty() && !(ahead && lastScanWasCacheRefill)) {
+            groupsNeedingOffsetCacheRefill.forEach(
+                    group -> group.cacheRefillStartOffset = Math.max(group.cacheRefillStartOffset, base));
+            long from = groupsNeedingOffsetCacheRefill.stream()
+                    .mapToLong(group -> group.cacheRefillStartOffset)
                     .min()
                     .orElse(scanEndOffset);
             scan = Optional.of(new ScanRange(from, scanEndOffset));
-            rescanned = true;
+            lastScanWasCacheRefill = true;
         } else if (ahead) {
             scan = Optional.of(new ScanRange(scanEndOffset, limit));
-            rescanned = false;
+            lastScanWasCacheRefill = false;
         }
         return scan;
     }
@@ -248,13 +260,13 @@ final class FifoDeliveryScheduler {
             scanIsStale = false;
             return;
         }
-        int windowMax = memory.isFull() ? OFFSET_WINDOW_INITIAL_SIZE : OFFSET_WINDOW_SIZE_MAX;
+        int windowMax = memory.isFull() ? OFFSET_CACHE_INITIAL_SIZE : OFFSET_CACHE_SIZE_MAX;
         long to = Math.max(from, first + hashes.size());
         boolean ahead = from <= scanEndOffset;
-        for (long offset : List.copyOf(unclassifiedOffsets.subSet(first, to))) {
-            unclassifiedOffsets.remove(offset);
-            memory.release(IN_FLIGHT_BYTES);
-            PendingGroup group = group(hashes.get((int) (offset - first)));
+        for (long offset : List.copyOf(offsetsWithUnknownMessageGroup.subSet(first, to))) {
+            offsetsWithUnknownMessageGroup.remove(offset);
+            memory.release(BYTES_PER_IN_FLIGHT_MESSAGE);
+            PendingMessageGroup group = group(hashes.get((int) (offset - first)));
             markInFlight(group, offset);
             onGroupChanged(group);
         }
@@ -264,7 +276,7 @@ final class FifoDeliveryScheduler {
                 continue;
             }
             if (offset < scanEndOffset) {
-                refillWindow(hashes.get(i), offset, from, windowMax);
+                refillOffsetCache(hashes.get(i), offset, from, windowMax);
             } else if (ahead) {
                 addScannedOffset(group(hashes.get(i)), offset);
             }
@@ -272,10 +284,12 @@ final class FifoDeliveryScheduler {
         if (ahead) {
             scanEndOffset = Math.max(scanEndOffset, to);
         }
-        for (PendingGroup group : List.copyOf(groupsToRefill)) {
-            if (from <= group.refillOffset && group.refillOffset <= to && group.size() < windowMax) {
-                group.refillOffset = to;
-                group.uncachedCount = to >= scanEndOffset ? 0 : group.uncachedCount;
+        for (PendingMessageGroup group : List.copyOf(groupsNeedingOffsetCacheRefill)) {
+            if (from <= group.cacheRefillStartOffset
+                    && group.cacheRefillStartOffset <= to
+                    && group.size() < windowMax) {
+                group.cacheRefillStartOffset = to;
+                group.uncachedOffsetCount = to >= scanEndOffset ? 0 : group.uncachedOffsetCount;
             }
             onGroupChanged(group);
         }
@@ -283,29 +297,29 @@ final class FifoDeliveryScheduler {
 
     /** Forgets all message groups and rescans from the base offset, as a new filter may match skipped messages. */
     void reset(long base) {
-        unclassifiedOffsets.addAll(groupsByInFlightOffset.keySet());
+        offsetsWithUnknownMessageGroup.addAll(groupsByInFlightOffset.keySet());
         groupsByInFlightOffset.clear();
         groupsByHash.clear();
         readyGroups.clear();
-        groupsToRefill.clear();
-        memory.release((long) BYTES_PER_MESSAGE_GROUP * trackedGroupCount + windowBytes);
+        groupsNeedingOffsetCacheRefill.clear();
+        memory.release((long) BYTES_PER_MESSAGE_GROUP * trackedGroupCount + offsetCacheBytes);
         trackedGroupCount = 0;
-        windowBytes = 0;
+        offsetCacheBytes = 0;
         scanEndOffset = base;
         scanIsStale = scan.isPresent();
     }
 
-    private PendingGroup group(int hash) {
+    private PendingMessageGroup group(int hash) {
         return hash == 0 ? newGroup(hash) : groupsByHash.computeIfAbsent(hash, this::newGroup);
     }
 
-    private PendingGroup newGroup(int hash) {
+    private PendingMessageGroup newGroup(int hash) {
         trackedGroupCount++;
         memory.charge(BYTES_PER_MESSAGE_GROUP);
-        return new PendingGroup(hash);
+        return new PendingMessageGroup(hash);
     }
 
-    private void removeGroup(PendingGroup group) {
+    private void removeGroup(PendingMessageGroup group) {
         if (!group.removed) {
             group.removed = true;
             trackedGroupCount--;
@@ -314,16 +328,16 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    private void addScannedOffset(PendingGroup group, long offset) {
-        if (group.uncachedCount == 0 && group.size() < OFFSET_WINDOW_INITIAL_SIZE) {
+    private void addScannedOffset(PendingMessageGroup group, long offset) {
+        if (group.uncachedOffsetCount == 0 && group.size() < OFFSET_CACHE_INITIAL_SIZE) {
             group.append(offset);
             enqueueIfReady(group);
             return;
         }
-        if (group.uncachedCount == 0) {
-            group.refillOffset = offset;
+        if (group.uncachedOffsetCount == 0) {
+            group.cacheRefillStartOffset = offset;
         }
-        group.uncachedCount++;
+        group.uncachedOffsetCount++;
     }
 
     /**
@@ -333,16 +347,16 @@ final class FifoDeliveryScheduler {
      * @param from the offset at which the rereading started. If that is past the end of the cache, nothing is added,
      *     because messages in between could be missed.
      */
-    private void refillWindow(int hash, long offset, long from, int windowMax) {
-        PendingGroup group = groupsByHash.get(hash);
+    private void refillOffsetCache(int hash, long offset, long from, int windowMax) {
+        PendingMessageGroup group = groupsByHash.get(hash);
         if (group != null
-                && group.uncachedCount > 0
-                && from <= group.refillOffset
-                && group.refillOffset <= offset
+                && group.uncachedOffsetCount > 0
+                && from <= group.cacheRefillStartOffset
+                && group.cacheRefillStartOffset <= offset
                 && group.size() < windowMax) {
             group.append(offset);
-            group.refillOffset = offset + 1;
-            group.uncachedCount--;
+            group.cacheRefillStartOffset = offset + 1;
+            group.uncachedOffsetCount--;
         }
     }
 
@@ -350,13 +364,13 @@ final class FifoDeliveryScheduler {
 
     /** While this is false, nothing may be delivered, because an in-flight message could block any group. */
     boolean areInFlightGroupsKnown() {
-        return unclassifiedOffsets.isEmpty();
+        return offsetsWithUnknownMessageGroup.isEmpty();
     }
 
     boolean hasReadyGroup() {
         while (!readyGroups.isEmpty()) {
-            PendingGroup first = readyGroups.peekFirst();
-            first.prune();
+            PendingMessageGroup first = readyGroups.peekFirst();
+            first.dropLeadingNonPendingOffsets();
             if (isReady(first)) {
                 return true;
             }
@@ -368,11 +382,11 @@ final class FifoDeliveryScheduler {
     }
 
     /** Takes the next ready message group. The caller must deliver from it or {@link #requeue} it. */
-    Optional<PendingGroup> pollReadyGroup() {
+    Optional<PendingMessageGroup> pollReadyGroup() {
         if (!hasReadyGroup()) {
             return Optional.empty();
         }
-        PendingGroup next = readyGroups.pollFirst();
+        PendingMessageGroup next = readyGroups.pollFirst();
         next.inReadyQueue = false;
         return Optional.of(next);
     }
@@ -382,51 +396,51 @@ final class FifoDeliveryScheduler {
      * deliverable if it is the next one for its ordering key and that key is not blocked. The key moves to the front of
      * the delivery order.
      */
-    OptionalLong selectNewest(LongPredicate accepted) {
-        Optional<PendingGroup> newest = readyGroups.stream()
-                .filter(group -> isReady(group) && accepted.test(group.offsetWindow[group.head]))
-                .max(Comparator.comparingLong(group -> group.offsetWindow[group.head]));
+    OptionalLong selectNewestDeliverableOffset(LongPredicate accepted) {
+        Optional<PendingMessageGroup> newest = readyGroups.stream()
+                .filter(group -> isReady(group) && accepted.test(group.nextOffsetsToDeliver[group.offsetCacheHead]))
+                .max(Comparator.comparingLong(group -> group.nextOffsetsToDeliver[group.offsetCacheHead]));
         if (newest.isEmpty()) {
             return OptionalLong.empty();
         }
-        PendingGroup group = newest.get();
+        PendingMessageGroup group = newest.get();
         readyGroups.removeLastOccurrence(group);
         readyGroups.addFirst(group);
-        return OptionalLong.of(group.offsetWindow[group.head]);
+        return OptionalLong.of(group.nextOffsetsToDeliver[group.offsetCacheHead]);
     }
 
     /** Takes back groups from {@link #pollReadyGroup} from which nothing was delivered. */
-    void requeue(List<PendingGroup> groups) {
+    void requeue(List<PendingMessageGroup> groups) {
         groups.forEach(this::enqueueIfReady);
     }
 
-    private static boolean isReady(PendingGroup group) {
+    private static boolean isReady(PendingMessageGroup group) {
         return group.inFlightCount == 0 && group.size() > 0;
     }
 
-    private void enqueueIfReady(PendingGroup group) {
+    private void enqueueIfReady(PendingMessageGroup group) {
         if (!group.inReadyQueue && isReady(group)) {
             group.inReadyQueue = true;
             readyGroups.addLast(group);
         }
     }
 
-    /** Records a delivery, which blocks the group. The offset must come from {@link PendingGroup#nextOffsets}. */
-    void onDelivered(PendingGroup group, long offset) {
+    /** Records a delivery, which blocks the group. The offset must come from {@link PendingMessageGroup#nextOffsets}. */
+    void onDelivered(PendingMessageGroup group, long offset) {
         group.remove(offset);
         markInFlight(group, offset);
         onGroupChanged(group);
     }
 
-    private void markInFlight(PendingGroup group, long offset) {
+    private void markInFlight(PendingMessageGroup group, long offset) {
         group.inFlightCount++;
         groupsByInFlightOffset.put(offset, group);
-        memory.charge(IN_FLIGHT_BYTES);
+        memory.charge(BYTES_PER_IN_FLIGHT_MESSAGE);
     }
 
     /** Returns the lowest offset of another in-flight message that blocks the message group with this hash. */
-    OptionalLong otherBlockingOffset(long offset, int hash) {
-        PendingGroup group = groupsByHash.get(hash);
+    OptionalLong otherOffsetBlockingMessageGroup(long offset, int hash) {
+        PendingMessageGroup group = groupsByHash.get(hash);
         return group == null || group.inFlightCount == 0
                 ? OptionalLong.empty()
                 : groupsByInFlightOffset.entrySet().stream()
@@ -437,57 +451,57 @@ final class FifoDeliveryScheduler {
     }
 
     /** Records that a message is with a consumer or in a retry delay, and so blocks its message group. */
-    void block(long offset) {
-        if (!groupsByInFlightOffset.containsKey(offset) && unclassifiedOffsets.add(offset)) {
-            memory.charge(IN_FLIGHT_BYTES);
+    void blockMessageGroupOf(long offset) {
+        if (!groupsByInFlightOffset.containsKey(offset) && offsetsWithUnknownMessageGroup.add(offset)) {
+            memory.charge(BYTES_PER_IN_FLIGHT_MESSAGE);
         }
     }
 
     /** Records that an in-flight message is ready for redelivery, so that its message group continues with it. */
-    void unblock(long offset) {
-        PendingGroup group = groupsByInFlightOffset.remove(offset);
+    void unblockMessageGroupOf(long offset) {
+        PendingMessageGroup group = groupsByInFlightOffset.remove(offset);
         if (group != null) {
-            memory.release(IN_FLIGHT_BYTES);
+            memory.release(BYTES_PER_IN_FLIGHT_MESSAGE);
             group.inFlightCount--;
-            if (offset < scanEndOffset && (group.uncachedCount == 0 || offset < group.refillOffset)) {
+            if (offset < scanEndOffset && (group.uncachedOffsetCount == 0 || offset < group.cacheRefillStartOffset)) {
                 group.insert(offset);
             } else if (offset < scanEndOffset) {
-                group.uncachedCount++;
+                group.uncachedOffsetCount++;
             }
             onGroupChanged(group);
-        } else if (unclassifiedOffsets.remove(offset)) {
+        } else if (offsetsWithUnknownMessageGroup.remove(offset)) {
             // The ordering key of this in-flight message was never looked up, so there is no key to unblock. Only
             // release the memory. If an earlier scan of the queue found the message, it is still listed for delivery.
-            memory.release(IN_FLIGHT_BYTES);
+            memory.release(BYTES_PER_IN_FLIGHT_MESSAGE);
         }
     }
 
     /** Unblocks the groups of the acknowledged or deleted offsets [first, limit). Windows are pruned lazily. */
     void onAcked(long first, long limit) {
-        NavigableMap<Long, PendingGroup> ended = groupsByInFlightOffset.subMap(first, true, limit, false);
-        NavigableSet<Long> endedUnclassified = unclassifiedOffsets.subSet(first, true, limit, false);
+        NavigableMap<Long, PendingMessageGroup> ended = groupsByInFlightOffset.subMap(first, true, limit, false);
+        NavigableSet<Long> endedUnclassified = offsetsWithUnknownMessageGroup.subSet(first, true, limit, false);
         if (!endedUnclassified.isEmpty()) {
-            memory.release((long) IN_FLIGHT_BYTES * endedUnclassified.size());
+            memory.release((long) BYTES_PER_IN_FLIGHT_MESSAGE * endedUnclassified.size());
             endedUnclassified.clear();
         }
         while (!ended.isEmpty()) {
-            PendingGroup group = ended.pollFirstEntry().getValue();
-            memory.release(IN_FLIGHT_BYTES);
+            PendingMessageGroup group = ended.pollFirstEntry().getValue();
+            memory.release(BYTES_PER_IN_FLIGHT_MESSAGE);
             group.inFlightCount--;
             onGroupChanged(group);
         }
     }
 
     /** Queues a changed message group for delivery, marks it for a refill, or drops it if it has no messages. */
-    private void onGroupChanged(PendingGroup group) {
-        group.prune();
+    private void onGroupChanged(PendingMessageGroup group) {
+        group.dropLeadingNonPendingOffsets();
         if (group.size() > 0) {
-            groupsToRefill.remove(group);
+            groupsNeedingOffsetCacheRefill.remove(group);
             enqueueIfReady(group);
-        } else if (group.uncachedCount > 0) {
-            groupsToRefill.add(group);
+        } else if (group.uncachedOffsetCount > 0) {
+            groupsNeedingOffsetCacheRefill.add(group);
         } else {
-            groupsToRefill.remove(group);
+            groupsNeedingOffsetCacheRefill.remove(group);
             if (group.inFlightCount == 0) {
                 removeGroup(group);
             }

@@ -73,7 +73,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             // command must stay available for later commands.
             return Optional.empty();
         }
-        reevaluateSoon();
+        scheduleFilterReevaluation();
         Set<MessageFilter> newest = new HashSet<>(askedNow);
         if (loop.nanoTime() - filterCacheExpiryNanos >= 0 || !newest.equals(requestedFilters)) {
             requestedFilters = newest;
@@ -88,7 +88,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     /** Each check schedules the next through {@link #activeFilters}, so checks stop when no backlog is left. */
-    private void reevaluateSoon() {
+    private void scheduleFilterReevaluation() {
         if (!scheduled) {
             scheduled = true;
             loop.scheduleAt(loop.nanoTime() + REEVALUATE_NANOS, () -> {
@@ -126,7 +126,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                 FilterScanner.GroupHashes sight =
                         context.scanner().readMessageGroupHashes(topic.topicId(), queueId, from, limit);
                 loop.execute(() -> runIfOpen(opened -> {
-                    opened.subscription.onGroupsScanned(
+                    opened.subscription.onMessageGroupsScanned(
                             queueId, sight.minOffset(), sight.firstOffset(), sight.hashes());
                     opened.wake();
                 }));
@@ -150,7 +150,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void onDropped(int queueId, long offset) {
+    public void onUnmatchedRedeliverySkipped(int queueId, long offset) {
         log.warn(
                 "skipping a delivered, unacknowledged message that no longer matches the filter of any"
                         + " consumer group={} topic={} queueId={} offset={}",
@@ -161,7 +161,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void onEvicted(int queueId, long before) {
+    public void onOfflineConsumerBacklogEvicted(int queueId, long before) {
         log.warn(
                 "no memory to keep messages for disconnected consumers; skipping them group={} topic={}"
                         + " queueId={} before={}",
@@ -193,7 +193,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             return;
         }
         List<Long> offsets = found.matches().stream().map(StoredMessage::offset).toList();
-        opened.subscription.onScanned(queueId, matches, found.endOffset(), offsets);
+        opened.subscription.onFilterScanCompleted(queueId, matches, found.endOffset(), offsets);
         opened.wake();
     }
 }

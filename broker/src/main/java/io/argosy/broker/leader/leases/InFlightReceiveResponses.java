@@ -16,8 +16,8 @@ public final class InFlightReceiveResponses {
 
     /** Registers a response that is about to be sent, replacing the response to an earlier try of the request. */
     public void add(LeasedBatch response) {
-        if (response.attemptKey() != 0) {
-            byAttemptKey.put(response.attemptKey(), response);
+        if (response.receiveAttemptKey() != 0) {
+            byAttemptKey.put(response.receiveAttemptKey(), response);
         }
     }
 
@@ -28,7 +28,8 @@ public final class InFlightReceiveResponses {
      *     consumers
      */
     public boolean remove(LeasedBatch response) {
-        boolean newest = response.attemptKey() == 0 || byAttemptKey.remove(response.attemptKey(), response);
+        boolean newest =
+                response.receiveAttemptKey() == 0 || byAttemptKey.remove(response.receiveAttemptKey(), response);
         return newest && !response.resent();
     }
 

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaderSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderSubscriptions.class);
-    private static final long BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long READ_BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** How often blocked receive requests are retried when no event will wake them. */
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -76,7 +76,7 @@ public final class LeaderSubscriptions {
     public record GroupTopicKey(String group, int topicId) {}
 
     /** Receives the messages whose last delivery attempt has failed. */
-    public interface ExhaustedListener {
+    public interface AttemptsExhaustedListener {
         void accept(ActiveSubscription active, GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
@@ -141,7 +141,7 @@ public final class LeaderSubscriptions {
         }
 
         /** Expires leases after a test has advanced the clock, and replaces the timer, which would fire too late. */
-        private void wakeAfterTimePassed() {
+        private void expireLeasesAfterClockAdvance() {
             expiryTimer.ifPresent(EventLoop.Timer::cancel);
             expiryMillis = Long.MAX_VALUE;
             wake();
@@ -150,7 +150,7 @@ public final class LeaderSubscriptions {
         private void scheduleExpiry() {
             // A timer for the next lease expiry is needed only if a request is waiting for messages, or if delivery
             // attempts are limited. In the latter case, an expiry may have to move a message to the dead-letter queue.
-            OptionalLong next = waiters.isEmpty() && !policies.limitsAttempts()
+            OptionalLong next = waiters.isEmpty() && !deliverySettings.limitsDeliveryAttempts()
                     ? OptionalLong.empty()
                     : subscription.leases.nextExpiryMillis();
             long nextMillis = next.orElse(Long.MAX_VALUE);
@@ -179,7 +179,7 @@ public final class LeaderSubscriptions {
          * retry of the group's waiting receive requests for when the next test message is due. The delay is at most a
          * second, because an operator may restore normal delivery meanwhile.
          */
-        public void scheduleProbe() {
+        public void scheduleBackoffProbe() {
             long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.millisUntilProbe());
             retryAfter(nanos > 0 ? Math.min(nanos, RECHECK_NANOS) : RECHECK_NANOS);
         }
@@ -231,22 +231,22 @@ public final class LeaderSubscriptions {
     private final InstantSource clock;
     private final ConsumerGroupTable groupTable;
     private final ProgressReplicator replicator;
-    private final DeliverySettingsResolver policies;
-    private final ExhaustedListener exhaustedListener;
+    private final DeliverySettingsResolver deliverySettings;
+    private final AttemptsExhaustedListener exhaustedListener;
 
     private State state = State.FOLLOWING;
     private long term;
     private long startMillis;
     /** A new leader extends inherited renewable leases until this time, because the election prevented renewals. */
-    private long graceEndMillis;
+    private long inheritedLeaseGraceEndMillis;
 
     private long nonceCounter;
     private final List<DeferredRequest> deferredRequests = new ArrayList<>();
     private Runnable onStoppedServing = () -> {};
-    private final ConsumerCrashTracker consumers;
+    private final ConsumerCrashTracker consumerCrashTracker;
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
-    private final Map<Integer, Set<ActiveSubscription>> activeByTopic = new HashMap<>();
+    private final Map<Integer, Set<ActiveSubscription>> subscriptionsByTopicId = new HashMap<>();
     /** The state that lasts for the whole Raft term. Other threads read the backoff status from it. */
     private final Map<GroupTopicKey, SubscriptionTermState> termStates = new ConcurrentHashMap<>();
 
@@ -256,19 +256,19 @@ public final class LeaderSubscriptions {
 
     private Optional<CompletableFuture<Void>> leadershipConfirmation = Optional.empty();
 
-    public LeaderSubscriptions(LeaseContext context, ExhaustedListener exhaustedListener) {
+    public LeaderSubscriptions(LeaseContext context, AttemptsExhaustedListener exhaustedListener) {
         this.context = context;
         this.loop = context.loop();
         this.clock = context.clock();
         this.groupTable = context.groupTable();
         this.replicator = context.replicator();
-        this.policies = context.policies();
+        this.deliverySettings = context.deliverySettings();
         this.exhaustedListener = exhaustedListener;
-        this.consumers = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
+        this.consumerCrashTracker = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
     }
 
     /** Sets the listener that runs after this replica has stopped serving consumers and discarded their state. */
-    public void onEnd(Runnable listener) {
+    public void setStoppedServingListener(Runnable listener) {
         onStoppedServing = listener;
     }
 
@@ -279,14 +279,14 @@ public final class LeaderSubscriptions {
         if (state == State.FOLLOWING && view.isLeader()) {
             state = State.CONFIRMING;
             term = view.term();
-            consumers.startTerm(term);
+            consumerCrashTracker.startTerm(term);
             long confirmed = term;
             replicator.whenIdle(() -> awaitReadBarrier(confirmed));
         }
     }
 
     /** Discards the in-memory state. A leader then confirms its leadership and reloads the replicated state. */
-    public void restart(LeadershipView.View view) {
+    public void discardAndReloadState(LeadershipView.View view) {
         if (state != State.FOLLOWING) {
             stopServing();
             onLeadershipChanged(view);
@@ -311,7 +311,7 @@ public final class LeaderSubscriptions {
     }
 
     /** Returns a new lease ID. It is unique across replicas, because its upper half is the leader's Raft term. */
-    public long nextNonce() {
+    public long nextUniqueLeaseNonce() {
         return term << 32 | (++nonceCounter & 0xffff_ffffL);
     }
 
@@ -319,7 +319,7 @@ public final class LeaderSubscriptions {
      * Returns a future that completes once a quorum has confirmed, after this call, that this replica is still the
      * leader. All calls in one event loop iteration share a single Raft ReadIndex request.
      */
-    public CompletableFuture<Void> confirmation() {
+    public CompletableFuture<Void> leadershipConfirmation() {
         if (leadershipConfirmation.isEmpty()) {
             leadershipConfirmation = Optional.of(new CompletableFuture<>());
         }
@@ -327,7 +327,7 @@ public final class LeaderSubscriptions {
     }
 
     /** Starts one ReadIndex request for all callers of {@link #leadershipConfirmation}. Called after each loop iteration. */
-    public void flushReadIndex() {
+    public void sendBatchedReadIndexRequest() {
         long confirmed = term;
         leadershipConfirmation.ifPresent(waiting -> readIndex(failure -> {
             if (failure.isPresent()) {
@@ -378,8 +378,8 @@ public final class LeaderSubscriptions {
         return subscriptions.containsKey(key);
     }
 
-    public ConsumerCrashTracker consumers() {
-        return consumers;
+    public ConsumerCrashTracker consumerCrashTracker() {
+        return consumerCrashTracker;
     }
 
     /** Returns the tracker of the responses to receive requests that are still being loaded or sent. Thread-safe. */
@@ -392,39 +392,39 @@ public final class LeaderSubscriptions {
      * noticed. Unlike recently sent messages, they are then not redelivered early if the consumer disconnects. Call
      * this method every few seconds.
      */
-    public void confirmOldLeases() {
-        subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.confirmOldLeases());
+    public void markOldDeliveriesAsReceived() {
+        subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.markOldDeliveriesAsReceived());
         termStates.forEach((key, termState) -> {
-            if (!termState.deliveryNanos.isEmpty()
+            if (!termState.deliveryTimesByLeaseNonce.isEmpty()
                     && !suspendedRequests.containsKey(key)
                     && !subscriptions.containsKey(key)) {
-                reloadToConfirmLeases(key, termState);
+                reloadToMarkDeliveriesReceived(key, termState);
             }
         });
     }
 
     /**
      * Reloads a consumer group's delivery state for a topic after that state was discarded, for example by an offset
-     * reset. {@link #confirmOldLeases} needs the state in memory to mark sent messages as received. The next poll would
+     * reset. {@link #markOldDeliveriesAsReceived} needs the state in memory to mark sent messages as received. The next poll would
      * reload it too, but a busy consumer may not poll soon enough.
      */
-    private void reloadToConfirmLeases(GroupTopicKey key, SubscriptionTermState termState) {
+    private void reloadToMarkDeliveriesReceived(GroupTopicKey key, SubscriptionTermState termState) {
         boolean hasLeases = groupTable.copyProgress(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
         context.topics()
                 .topic(key.topicId)
                 .filter(topic -> hasLeases)
-                .ifPresentOrElse(topic -> load(key, topic), termState.deliveryNanos::clear);
+                .ifPresentOrElse(topic -> load(key, topic), termState.deliveryTimesByLeaseNonce::clear);
     }
 
     /** Lets leases expire in application tests. The caller must already have advanced the wall clock. */
     public void advanceTime(Duration time) {
-        consumers.advanceTime(time);
+        consumerCrashTracker.advanceTime(time);
         if (time.compareTo(LeaseRenewalTerms.TOTAL_LEASE_MAX) < 0) {
-            graceEndMillis += time.toMillis();
+            inheritedLeaseGraceEndMillis += time.toMillis();
             subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.advanceTime(time));
         }
-        List.copyOf(subscriptions.values()).forEach(ActiveSubscription::wakeAfterTimePassed);
+        List.copyOf(subscriptions.values()).forEach(ActiveSubscription::expireLeasesAfterClockAdvance);
     }
 
     /** Keeps the backoff status current for operators even while no consumer polls. Call it every few seconds. */
@@ -439,7 +439,7 @@ public final class LeaderSubscriptions {
 
     /** Shortens the leases of messages recently sent to the client, which may have been lost with its connection. */
     public void onDisconnected(String clientId) {
-        consumers.onDisconnected(clientId);
+        consumerCrashTracker.onDisconnected(clientId);
         for (ActiveSubscription active : List.copyOf(subscriptions.values())) {
             if (active.subscription.leases.pushLeases.shortenIfDisconnected(clientId, clock.millis())) {
                 active.wake();
@@ -453,7 +453,7 @@ public final class LeaderSubscriptions {
 
     /** Records a queue's new end offset, and delivers the new messages to long-polling requests. */
     public void onAppended(int topicId, int queueId, long maxOffset) {
-        for (ActiveSubscription active : activeByTopic.getOrDefault(topicId, Set.of())) {
+        for (ActiveSubscription active : subscriptionsByTopicId.getOrDefault(topicId, Set.of())) {
             if (active.open) {
                 active.advanceEndOffset(queueId, maxOffset);
                 active.wake();
@@ -464,19 +464,21 @@ public final class LeaderSubscriptions {
     }
 
     public List<GroupTopicKey> keysOf(int topicId) {
-        return activeByTopic.getOrDefault(topicId, Set.of()).stream()
+        return subscriptionsByTopicId.getOrDefault(topicId, Set.of()).stream()
                 .map(active -> active.key)
                 .toList();
     }
 
     public void onTopicDeleted(int topicId) {
         termStates.keySet().removeIf(key -> key.topicId == topicId);
-        Optional.ofNullable(activeByTopic.remove(topicId)).orElse(Set.of()).forEach(active -> {
-            subscriptions.remove(active.key);
-            active.close();
-            active.onOpenCallbacks.forEach(Runnable::run);
-            active.waiters.forEach(WaitingRequest::onTopicDeleted);
-        });
+        Optional.ofNullable(subscriptionsByTopicId.remove(topicId))
+                .orElse(Set.of())
+                .forEach(active -> {
+                    subscriptions.remove(active.key);
+                    active.close();
+                    active.onOpenCallbacks.forEach(Runnable::run);
+                    active.waiters.forEach(WaitingRequest::onTopicDeleted);
+                });
     }
 
     public boolean hasWaiters(String group) {
@@ -511,8 +513,9 @@ public final class LeaderSubscriptions {
             return false;
         }
         Optional.ofNullable(subscriptions.get(key)).ifPresent(active -> {
-            if (active.termState.deliveryNanos.isEmpty()) {
-                active.termState.deliveryNanos.putAll(active.subscription.leases.pushLeases.deliveryNanos());
+            if (active.termState.deliveryTimesByLeaseNonce.isEmpty()) {
+                active.termState.deliveryTimesByLeaseNonce.putAll(
+                        active.subscription.leases.pushLeases.deliveryTimesByLeaseNonce());
             }
             close(active);
         });
@@ -554,7 +557,7 @@ public final class LeaderSubscriptions {
 
     private void close(ActiveSubscription active) {
         subscriptions.remove(active.key);
-        activeByTopic.getOrDefault(active.key.topicId, new HashSet<>()).remove(active);
+        subscriptionsByTopicId.getOrDefault(active.key.topicId, new HashSet<>()).remove(active);
         active.close();
         active.onOpenCallbacks.forEach(Runnable::run);
         active.waiters.forEach(WaitingRequest::notLeader);
@@ -573,7 +576,7 @@ public final class LeaderSubscriptions {
             } else {
                 // The leadership could not be confirmed. Retry until a quorum responds, or until this replica learns
                 // that it is no longer the leader.
-                loop.scheduleAt(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> awaitReadBarrier(confirmed));
+                loop.scheduleAt(loop.nanoTime() + READ_BARRIER_RETRY_NANOS, () -> awaitReadBarrier(confirmed));
             }
         }));
     }
@@ -589,7 +592,7 @@ public final class LeaderSubscriptions {
         log.info("serving consumers term={}", term);
         state = State.LEADING;
         startMillis = clock.millis();
-        graceEndMillis = startMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis();
+        inheritedLeaseGraceEndMillis = startMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis();
         List<DeferredRequest> waiting = List.copyOf(deferredRequests);
         deferredRequests.clear();
         waiting.forEach(call -> call.onLeader.run());
@@ -607,7 +610,7 @@ public final class LeaderSubscriptions {
         deferredRequests.clear();
         replicator.discardPending();
         subscriptions.clear();
-        activeByTopic.clear();
+        subscriptionsByTopicId.clear();
         termStates.clear();
         knownGroups.clear();
         waiting.forEach(call -> call.onNotLeader.run());
@@ -627,8 +630,8 @@ public final class LeaderSubscriptions {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = groupTable.copyProgress(key.group, key.topicId);
         FilterScanScheduler filterScans = new FilterScanScheduler(context, key.group, topic);
-        if (policies.retainsFilters()
-                && progress.values().stream().anyMatch(QueueProgress::opened)
+        if (deliverySettings.isFilterRetentionEnabled()
+                && progress.values().stream().anyMatch(QueueProgress::hasStartOffset)
                 && groupTable.retainedFilters(key.group, key.topicId).isEmpty()) {
             // Filters are stored only once some member of a consumer group uses one. This consumer group has read the
             // topic but has no stored filter, so its members must have subscribed to all messages.
@@ -647,8 +650,8 @@ public final class LeaderSubscriptions {
                 first -> new SubscriptionTermState(new FailingConsumerBackoff(
                         key.group,
                         topic.name(),
-                        () -> policies.isBackoffEnabled(key.group),
-                        consumers::monotonicMillis,
+                        () -> deliverySettings.isBackoffEnabled(key.group),
+                        consumerCrashTracker::monotonicMillis,
                         clock)));
         SubscriptionDispatcher subscription = new SubscriptionDispatcher(
                 key.group,
@@ -661,14 +664,16 @@ public final class LeaderSubscriptions {
                 filterScans,
                 attemptLimit,
                 termState.backoff,
-                consumers);
+                consumerCrashTracker);
         subscription.leases.setMinHandleNonce(groupTable.minValidHandleNonce(key.group));
         ActiveSubscription active = new ActiveSubscription(key, topic.name(), subscription, termState);
         attemptLimit.active = Optional.of(active);
         filterScans.attach(active);
         subscriptions.put(key, active);
-        activeByTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(active);
-        boolean latest = progress.isEmpty() && policies.startsAtLatest(key.group);
+        subscriptionsByTopicId
+                .computeIfAbsent(key.topicId, id -> new LinkedHashSet<>())
+                .add(active);
+        boolean latest = progress.isEmpty() && deliverySettings.startsAtLatest(key.group);
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);
@@ -691,7 +696,7 @@ public final class LeaderSubscriptions {
 
         @Override
         public boolean isLastAttempt(int attempt) {
-            return !isDeadLetterTopic && policies.isLastAttempt(group, attempt);
+            return !isDeadLetterTopic && deliverySettings.isLastAttempt(group, attempt);
         }
 
         @Override
@@ -730,7 +735,7 @@ public final class LeaderSubscriptions {
         if (latest) {
             openAfterStartOffsetsCommit(active);
         } else {
-            onOpened(active);
+            onSubscriptionOpened(active);
         }
     }
 
@@ -738,14 +743,14 @@ public final class LeaderSubscriptions {
     private void openAfterStartOffsetsCommit(ActiveSubscription active) {
         replicator.onCommit(outcome -> {
             if (outcome.isDone()) {
-                onOpened(active);
+                onSubscriptionOpened(active);
             } else if (outcome.isBusy()) {
                 openAfterStartOffsetsCommit(active);
             } // Otherwise the leadership is ending, and there is nothing to open.
         });
     }
 
-    private void onOpened(ActiveSubscription active) {
+    private void onSubscriptionOpened(ActiveSubscription active) {
         if (active.closed) {
             return;
         }
@@ -753,16 +758,16 @@ public final class LeaderSubscriptions {
         active.pendingEndOffsets.clear();
         LeaseTable leases = active.subscription.leases;
         leases.markInheritedLeasesMaybeUndelivered(startMillis);
-        if (!active.termState.leasesAdjusted) {
-            active.termState.leasesAdjusted = true;
-            leases.pushLeases.adjustPreviousTermLeases(startMillis, graceEndMillis);
+        if (!active.termState.inheritedLeaseExpiriesAdjusted) {
+            active.termState.inheritedLeaseExpiriesAdjusted = true;
+            leases.pushLeases.adjustPreviousTermLeases(startMillis, inheritedLeaseGraceEndMillis);
         }
         // Catch up on disconnections that happened while this delivery state was not in memory, for example during an
         // offset reset. Messages recently sent to those clients may be lost, so their leases are shortened.
         leases.autoRenewingClients().forEach(client -> leases.pushLeases.shortenIfDisconnected(client, clock.millis()));
-        if (!active.termState.deliveryNanos.isEmpty()) {
-            leases.pushLeases.restoreDeliveryNanos(active.termState.deliveryNanos);
-            active.termState.deliveryNanos.clear();
+        if (!active.termState.deliveryTimesByLeaseNonce.isEmpty()) {
+            leases.pushLeases.restoreDeliveryNanos(active.termState.deliveryTimesByLeaseNonce);
+            active.termState.deliveryTimesByLeaseNonce.clear();
         }
         active.open = true;
         leases.expire(clock.millis());

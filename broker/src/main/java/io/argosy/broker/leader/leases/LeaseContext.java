@@ -25,7 +25,7 @@ public record LeaseContext(
         InstantSource clock,
         QueueMessageSource queueMessages,
         FilterScanner scanner,
-        DeliverySettingsResolver policies,
+        DeliverySettingsResolver deliverySettings,
         ConsumerGroupTable groupTable,
         TopicCatalog topics,
         CommandProposer proposer,

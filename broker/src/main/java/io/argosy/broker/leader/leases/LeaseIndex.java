@@ -33,13 +33,13 @@ final class LeaseIndex {
     /** The messages whose lease has not expired, ordered by expiry time. */
     private final NavigableSet<UnackedMessage> activeLeases = new TreeSet<>(BY_EXPIRY);
 
-    private final Map<Long, Set<UnackedMessage>> messagesByAttempt = new HashMap<>();
-    private final Map<String, Integer> autoRenewCounts = new HashMap<>();
+    private final Map<Long, Set<UnackedMessage>> messagesByReceiveAttempt = new HashMap<>();
+    private final Map<String, Integer> autoRenewLeaseCountsByClient = new HashMap<>();
     private int count;
 
     LeaseIndex(LeaderMemoryBudget memory) {
-        this.memory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES));
-        this.failureTextMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS));
+        this.memory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES));
+        this.failureTextMemory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.FAILURE_TEXTS));
     }
 
     void add(UnackedMessage delivery) {
@@ -48,13 +48,13 @@ final class LeaseIndex {
         memory.charge(LeaseTable.BYTES_PER_LEASE);
         failureTextMemory.charge(failureTextBytes(lease));
         activeLeases.add(delivery);
-        if (lease.attemptKey() != 0) {
-            messagesByAttempt
-                    .computeIfAbsent(lease.attemptKey(), key -> new TreeSet<>(BY_EXPIRY))
+        if (lease.receiveAttemptHash() != 0) {
+            messagesByReceiveAttempt
+                    .computeIfAbsent(lease.receiveAttemptHash(), key -> new TreeSet<>(BY_EXPIRY))
                     .add(delivery);
         }
         if (lease.autoRenew()) {
-            autoRenewCounts.merge(lease.clientId(), 1, Integer::sum);
+            autoRenewLeaseCountsByClient.merge(lease.clientId(), 1, Integer::sum);
         }
     }
 
@@ -65,14 +65,15 @@ final class LeaseIndex {
         memory.release(LeaseTable.BYTES_PER_LEASE);
         failureTextMemory.release(failureTextBytes(lease));
         activeLeases.remove(delivery);
-        if (lease.attemptKey() != 0) {
-            messagesByAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
+        if (lease.receiveAttemptHash() != 0) {
+            messagesByReceiveAttempt.computeIfPresent(lease.receiveAttemptHash(), (key, known) -> {
                 known.remove(delivery);
                 return known.isEmpty() ? null : known;
             });
         }
         if (lease.autoRenew()) {
-            autoRenewCounts.computeIfPresent(lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
+            autoRenewLeaseCountsByClient.computeIfPresent(
+                    lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
         }
     }
 
@@ -101,8 +102,8 @@ final class LeaseIndex {
     }
 
     /** Returns the unacknowledged messages that were delivered for one receive request and its retries. */
-    List<UnackedMessage> messagesOfAttempt(long attemptKey) {
-        return List.copyOf(messagesByAttempt.getOrDefault(attemptKey, Set.of()));
+    List<UnackedMessage> messagesOfReceiveAttempt(long attemptKey) {
+        return List.copyOf(messagesByReceiveAttempt.getOrDefault(attemptKey, Set.of()));
     }
 
     /** Returns a copy, so the caller may change leases while it iterates. */
@@ -112,18 +113,18 @@ final class LeaseIndex {
 
     /** Returns the IDs of the push consumers that have received messages and not acknowledged them yet. */
     Set<String> autoRenewingClients() {
-        return new LinkedHashSet<>(autoRenewCounts.keySet());
+        return new LinkedHashSet<>(autoRenewLeaseCountsByClient.keySet());
     }
 
     boolean hasAutoRenewingLeases(String clientId) {
-        return autoRenewCounts.containsKey(clientId);
+        return autoRenewLeaseCountsByClient.containsKey(clientId);
     }
 
     int count() {
         return count;
     }
 
-    void chargeTo(String user) {
+    void chargeMemoryToUser(String user) {
         memory.chargeTo(user);
         failureTextMemory.chargeTo(user);
     }

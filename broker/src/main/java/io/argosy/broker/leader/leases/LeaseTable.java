@@ -34,12 +34,12 @@ public final class LeaseTable {
      * clean consumer shutdown. Further failures count toward the message's attempt limit. Otherwise a message that
      * makes every consumer shut down would never be dead-lettered.
      */
-    private static final int EXCUSED_FAILURES_MAX = 5;
+    private static final int UNCOUNTED_DELIVERY_FAILURES_MAX = 5;
 
     /** How often the same messages are resent to a client that retries its receive request after a lost response. */
-    private static final int RESENDS_MAX = 5;
+    private static final int LOST_RESPONSE_RESENDS_MAX = 5;
 
-    /** The delay of messages that have reached {@link #RESENDS_MAX}, so that later messages are delivered first. */
+    /** The delay of messages that have reached {@link #LOST_RESPONSE_RESENDS_MAX}, so that later messages are delivered first. */
     private static final long RESENDS_EXHAUSTED_DELAY_MILLIS = 10_000;
 
     /** A larger shift of the wall clock relative to the monotonic clock counts as a jump. */
@@ -65,7 +65,7 @@ public final class LeaseTable {
         void onRedeliverable(UnackedMessage delivery);
 
         /** Signals that the queue may have messages to deliver. */
-        void checkQueue(QueueDeliveryState queue);
+        void onQueueMayHaveMessages(QueueDeliveryState queue);
     }
 
     /** The result of validating a receipt handle. */
@@ -83,21 +83,21 @@ public final class LeaseTable {
     private final int topicId;
     private final int queueCount;
     private final boolean fifo;
-    private final long groupHash;
+    private final long consumerGroupHash;
     private final LeaseIndex index;
     private final MemoryCharge ackTrackingMemory;
     private final MemoryCharge messageGroupMemory;
     private final ProgressJournal journal;
     private final AttemptLimit attemptLimit;
     private final FailingConsumerBackoff backoff;
-    private final ConsumerCrashTracker consumers;
+    private final ConsumerCrashTracker consumerCrashTracker;
     private final AvailabilityListener listener;
     private final Map<Integer, QueueDeliveryState> queues = new HashMap<>();
 
     private boolean closed;
-    private long minHandleNonce;
+    private long lowestValidReceiptHandleNonce;
     /** The last observed difference between the wall clock and the monotonic clock. */
-    private OptionalLong clockOffset = OptionalLong.empty();
+    private OptionalLong wallToMonotonicClockOffset = OptionalLong.empty();
 
     LeaseTable(
             String group,
@@ -108,32 +108,37 @@ public final class LeaseTable {
             ProgressJournal journal,
             AttemptLimit attemptLimit,
             FailingConsumerBackoff backoff,
-            ConsumerCrashTracker consumers,
+            ConsumerCrashTracker consumerCrashTracker,
             AvailabilityListener listener) {
         this.group = group;
         this.topicId = topicId;
         this.queueCount = queueCount;
         this.fifo = fifo;
-        this.groupHash = HandleBrokerGroupParser.hashOf(group);
+        this.consumerGroupHash = HandleBrokerGroupParser.hashOf(group);
         this.index = new LeaseIndex(memory);
-        this.ackTrackingMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.ACKNOWLEDGED_MESSAGES));
-        this.messageGroupMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS));
+        this.ackTrackingMemory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.ACKNOWLEDGED_MESSAGES));
+        this.messageGroupMemory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.MESSAGE_GROUPS));
         this.journal = journal;
         this.attemptLimit = attemptLimit;
         this.backoff = backoff;
-        this.consumers = consumers;
+        this.consumerCrashTracker = consumerCrashTracker;
         this.listener = listener;
-        this.pushLeases = new PushLeaseAdjuster(this, index, consumers);
+        this.pushLeases = new PushLeaseAdjuster(this, index, consumerCrashTracker);
     }
 
     /** Initializes a queue from the replicated progress. Must be called before any other use of that queue. */
     QueueDeliveryState openQueue(int queueId, QueueProgress progress, long end) {
         QueueDeliveryState queue = new QueueDeliveryState(
-                new GroupQueueKey(group, topicId, queueId), progress, end, fifo, messageGroupMemory, consumers);
+                new GroupQueueKey(group, topicId, queueId),
+                progress,
+                end,
+                fifo,
+                messageGroupMemory,
+                consumerCrashTracker);
         queues.put(queueId, queue);
         progress.leases().forEach((offset, lease) -> track(new UnackedMessage(queue, offset, lease)));
-        queue.fifoScheduler.ifPresent(groups -> progress.leases().keySet().forEach(groups::block));
-        chargeAckedMemory(queue);
+        queue.fifoScheduler.ifPresent(groups -> progress.leases().keySet().forEach(groups::blockMessageGroupOf));
+        updateAckTrackingMemory(queue);
         return queue;
     }
 
@@ -142,7 +147,7 @@ public final class LeaseTable {
         queues.values()
                 .forEach(queue -> queue.deliveries.values().stream()
                         .filter(delivery -> delivery.state == UnackedMessage.State.IN_FLIGHT)
-                        .forEach(delivery -> consumers.removeLease(delivery.lease.clientId())));
+                        .forEach(delivery -> consumerCrashTracker.removeLease(delivery.lease.clientId())));
         closed = true;
         index.close();
         ackTrackingMemory.close();
@@ -162,7 +167,7 @@ public final class LeaseTable {
                         0,
                         fifo,
                         messageGroupMemory,
-                        consumers));
+                        consumerCrashTracker));
     }
 
     Optional<UnackedMessage> find(int queueId, long offset) {
@@ -179,8 +184,8 @@ public final class LeaseTable {
     }
 
     /** Counts the memory that this table uses toward the given user's share of the leader's memory limit. */
-    void chargeTo(String user) {
-        index.chargeTo(user);
+    void chargeMemoryToUser(String user) {
+        index.chargeMemoryToUser(user);
         ackTrackingMemory.chargeTo(user);
         messageGroupMemory.chargeTo(user);
     }
@@ -190,7 +195,7 @@ public final class LeaseTable {
         return index.isFull();
     }
 
-    boolean isAckMemoryFull() {
+    boolean isAckTrackingMemoryFull() {
         return ackTrackingMemory.isFull();
     }
 
@@ -211,11 +216,12 @@ public final class LeaseTable {
      * @param nowMillis the current wall clock time
      */
     public void adjustForClockJump(long nowMillis) {
-        long offset = nowMillis - consumers.monotonicMillis();
-        long jump = clockOffset.isEmpty() ? 0 : offset - clockOffset.getAsLong();
-        clockOffset = OptionalLong.of(offset);
+        long offset = nowMillis - consumerCrashTracker.monotonicMillis();
+        long jump = wallToMonotonicClockOffset.isEmpty() ? 0 : offset - wallToMonotonicClockOffset.getAsLong();
+        wallToMonotonicClockOffset = OptionalLong.of(offset);
         if (Math.abs(jump) > CLOCK_JUMP_MILLIS) {
-            for (UnackedMessage known : index.unexpiredMessages(message -> consumers.isOfThisTerm(message.lease))) {
+            for (UnackedMessage known :
+                    index.unexpiredMessages(message -> consumerCrashTracker.isOfThisTerm(message.lease))) {
                 lease(known, known.lease.withVisibleAt(known.lease.visibleAtMillis() + jump));
             }
         }
@@ -224,16 +230,16 @@ public final class LeaseTable {
     // ---- failed attempts ----
 
     /** Ends an unacknowledged attempt. Unless it was the last, the message is redelivered from the given time. */
-    private void endAttempt(UnackedMessage delivery, DeliveryFailureKind end, long visibleAtMillis) {
-        if (delivery.lease.isStale()) {
+    private void endDeliveryAttempt(UnackedMessage delivery, DeliveryFailureKind end, long visibleAtMillis) {
+        if (delivery.lease.isStaleAfterSeek()) {
             endStaleLease(delivery);
             return;
         }
         boolean counts = end.countsAsAttempt;
         if (!counts) {
-            delivery.excusedFailures++;
-            delivery.queue.poison.onExcusedFailure(delivery);
-            counts = delivery.excusedFailures >= EXCUSED_FAILURES_MAX;
+            delivery.failuresNotCountedAsAttempts++;
+            delivery.queue.poisonMessageDetector.onUncountedDeliveryFailure(delivery);
+            counts = delivery.failuresNotCountedAsAttempts >= UNCOUNTED_DELIVERY_FAILURES_MAX;
         }
         if (counts) {
             backoff.failed(delivery.queue.key.queueId(), delivery.offset, end);
@@ -253,12 +259,13 @@ public final class LeaseTable {
                 next.isPresent();
                 next = index.firstExpired(nowMillis)) {
             UnackedMessage expired = next.get();
-            if (expired.lease.isStale()) {
+            if (expired.lease.isStaleAfterSeek()) {
                 endStaleLease(expired);
                 continue;
             }
             if (!expired.lease.clientId().isEmpty()) {
-                endAttempt(expired, consumers.classifyExpiry(expired), expired.lease.visibleAtMillis());
+                endDeliveryAttempt(
+                        expired, consumerCrashTracker.classifyLeaseExpiry(expired), expired.lease.visibleAtMillis());
             }
             if (attemptLimit.isLastAttempt(expired.lease.attempt())) {
                 endLease(expired, UnackedMessage.State.MOVING_TO_DLQ);
@@ -272,9 +279,9 @@ public final class LeaseTable {
 
     private void requeue(UnackedMessage delivery) {
         endLease(delivery, UnackedMessage.State.AWAITING_RETRY);
-        delivery.resends = 0;
+        delivery.resendCount = 0;
         delivery.queue.redeliverable.put(delivery.offset, delivery);
-        delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblock(delivery.offset));
+        delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblockMessageGroupOf(delivery.offset));
         listener.onRedeliverable(delivery);
     }
 
@@ -297,9 +304,9 @@ public final class LeaseTable {
         if (index.hasAutoRenewingLeases(clientId)) {
             index.unexpiredMessages(known ->
                             known.lease.autoRenew() && known.lease.clientId().equals(clientId))
-                    .forEach(known -> endAttempt(
+                    .forEach(known -> endDeliveryAttempt(
                             known,
-                            consumers.classifyTermination(known),
+                            consumerCrashTracker.classifyConsumerTermination(known),
                             Math.min(visibleAtMillis, known.lease.visibleAtMillis())));
         }
     }
@@ -309,10 +316,10 @@ public final class LeaseTable {
         QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
                 List.copyOf(queue.deliveries.subMap(first, first + count).values())) {
-            if (known.lease.receiptHandleNonce() != delivered.nonce()) {
+            if (known.lease.receiptHandleNonce() != delivered.receiptNonce()) {
                 continue;
             }
-            if (known.lease.isStale()) {
+            if (known.lease.isStaleAfterSeek()) {
                 endStaleLease(known);
             } else {
                 known.maybeUndelivered = false;
@@ -320,7 +327,7 @@ public final class LeaseTable {
                 requeue(known);
             }
         }
-        listener.checkQueue(queue);
+        listener.onQueueMayHaveMessages(queue);
     }
 
     // ---- lost responses ----
@@ -331,23 +338,23 @@ public final class LeaseTable {
      * have expired since are left out. If the retry asks for fewer messages, the surplus is redelivered separately:
      * immediately for a RocketMQ SimpleConsumer, and after 30 s for a push consumer.
      *
-     * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #RESENDS_MAX}
+     * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #LOST_RESPONSE_RESENDS_MAX}
      * retries, the delivery is therefore treated as if the messages had crashed the client.
      */
-    public LeasedBatch leasesForRetry(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
+    public LeasedBatch leasesForRetriedReceive(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
         adjustForClockJump(nowMillis);
         LeasedBatch delivery = new LeasedBatch(true);
-        List<UnackedMessage> sent = index.messagesOfAttempt(claim.attemptKey()).stream()
+        List<UnackedMessage> sent = index.messagesOfReceiveAttempt(claim.receiveAttemptKey()).stream()
                 .filter(known -> known.lease.visibleAtMillis() > nowMillis)
                 .toList();
-        boolean resendsExhausted = sent.stream().anyMatch(known -> known.resends >= RESENDS_MAX);
+        boolean resendsExhausted = sent.stream().anyMatch(known -> known.resendCount >= LOST_RESPONSE_RESENDS_MAX);
         DeliveryFailureKind end =
                 sent.size() > 1 ? DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_DIED;
         for (UnackedMessage known : sent) {
-            if (known.lease.isStale()) {
+            if (known.lease.isStaleAfterSeek()) {
                 endStaleLease(known);
             } else if (resendsExhausted) {
-                endAttempt(known, end, nowMillis + RESENDS_EXHAUSTED_DELAY_MILLIS);
+                endDeliveryAttempt(known, end, nowMillis + RESENDS_EXHAUSTED_DELAY_MILLIS);
             } else if (delivery.messageCount() < claim.messagesMax()) {
                 known.maybeUndelivered = false;
                 Lease lease = known.lease.withVisibleAt(claim.visibleAtMillis());
@@ -366,17 +373,17 @@ public final class LeaseTable {
         return delivery;
     }
 
-    /** Counts the sending of a batch from {@link #leasesForRetry} toward {@link #RESENDS_MAX}. */
+    /** Counts the sending of a batch from {@link #leasesForRetriedReceive} toward {@link #LOST_RESPONSE_RESENDS_MAX}. */
     public void onResent(LeasedBatch delivery) {
-        delivery.ranges().forEach(slice -> stillLeased(slice).forEach(known -> known.resends++));
+        delivery.ranges().forEach(slice -> messagesStillLeased(slice).forEach(known -> known.resendCount++));
     }
 
     /** Returns the messages of the range that have been neither acknowledged nor redelivered since. */
-    List<UnackedMessage> stillLeased(LeasedBatch.LeasedRange slice) {
+    List<UnackedMessage> messagesStillLeased(LeasedBatch.LeasedRange slice) {
         QueueDeliveryState queue = queue(slice.queue().key.queueId());
         return queue.deliveries.subMap(slice.firstOffset(), slice.firstOffset() + slice.count()).values().stream()
                 .filter(known ->
-                        known.lease.receiptHandleNonce() == slice.lease().nonce())
+                        known.lease.receiptHandleNonce() == slice.lease().receiptNonce())
                 .toList();
     }
 
@@ -385,7 +392,7 @@ public final class LeaseTable {
      * If such a message is not acknowledged in time, that does not count as a failed delivery attempt.
      */
     void markInheritedLeasesMaybeUndelivered(long startMillis) {
-        index.unexpiredMessages(known -> !consumers.isOfThisTerm(known.lease)
+        index.unexpiredMessages(known -> !consumerCrashTracker.isOfThisTerm(known.lease)
                         && !known.lease.autoRenew()
                         && known.lease.visibleAtMillis() > startMillis)
                 .forEach(known -> known.maybeUndelivered = true);
@@ -395,11 +402,11 @@ public final class LeaseTable {
 
     /** Sets the lowest valid nonce. Lower ones were issued to a deleted consumer group of the same name. */
     void setMinHandleNonce(long nonce) {
-        minHandleNonce = nonce;
+        lowestValidReceiptHandleNonce = nonce;
     }
 
-    public long groupHash() {
-        return groupHash;
+    public long consumerGroupHash() {
+        return consumerGroupHash;
     }
 
     /**
@@ -412,33 +419,34 @@ public final class LeaseTable {
         HandleStatus status = validate(handle, nowMillis);
         if (status != HandleStatus.VALID && owns(handle)) {
             find(handle.queueId(), handle.offset())
-                    .filter(known -> known.lease.isStale() && known.lease.receiptHandleNonce() == handle.nonce())
+                    .filter(known ->
+                            known.lease.isStaleAfterSeek() && known.lease.receiptHandleNonce() == handle.nonce())
                     .ifPresent(this::endStaleLease);
         }
         return status;
     }
 
     boolean owns(ReceiptHandle handle) {
-        return handle.groupHash() == groupHash
+        return handle.consumerGroupHash() == consumerGroupHash
                 && handle.topicId() == topicId
                 && handle.queueId() >= 0
                 && handle.queueId() < queueCount
-                && handle.nonce() >= minHandleNonce;
+                && handle.nonce() >= lowestValidReceiptHandleNonce;
     }
 
     /** Returns whether the handle is for this topic, and newer than the consumer group's last reset or deletion. */
-    private boolean isSinceLastReset(ReceiptHandle handle) {
+    private boolean wasIssuedAfterLastOffsetReset(ReceiptHandle handle) {
         if (!owns(handle)) {
             return false;
         }
         QueueDeliveryState queue = queue(handle.queueId());
-        return handle.nonce() >= queue.progress.minValidNonce()
+        return handle.nonce() >= queue.progress.minValidReceiptNonce()
                 && handle.offset() >= 0
                 && handle.offset() < queue.endOffset;
     }
 
     HandleStatus validate(ReceiptHandle handle, long nowMillis) {
-        if (!isSinceLastReset(handle)) {
+        if (!wasIssuedAfterLastOffsetReset(handle)) {
             return HandleStatus.INVALID;
         }
         QueueDeliveryState queue = queue(handle.queueId());
@@ -448,14 +456,14 @@ public final class LeaseTable {
         if (queue.progress.isAcked(offset) || lease.filter(Lease::isSkipped).isPresent()) {
             return unexpired ? HandleStatus.ACKNOWLEDGED : HandleStatus.INVALID;
         }
-        if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
+        if (lease.isPresent() && lease.get().receiptNonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? HandleStatus.VALID : HandleStatus.INVALID;
         }
         // Accept a receipt handle that is newer than the recorded lease (design decision D20). This happens if the
         // previous leader delivered the message and failed before replicating the lease. To tell which is newer,
         // compare the lease IDs (nonces), which increase with every delivery. Attempt numbers would not work, because
         // some deliveries do not count as attempts.
-        boolean newerThanLease = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
+        boolean newerThanLease = lease.map(Lease::receiptNonce).orElse(0L) < handle.nonce();
         return newerThanLease && unexpired ? HandleStatus.VALID : HandleStatus.INVALID;
     }
 
@@ -467,7 +475,7 @@ public final class LeaseTable {
      *     reset or deleted since the delivery
      */
     public boolean ackExpiredLease(ReceiptHandle handle, long nowMillis) {
-        if (!handle.autoRenew() || !isSinceLastReset(handle)) {
+        if (!handle.autoRenew() || !wasIssuedAfterLastOffsetReset(handle)) {
             return false;
         }
         Optional<UnackedMessage> redelivered = find(handle.queueId(), handle.offset())
@@ -477,7 +485,7 @@ public final class LeaseTable {
             // The message was already redelivered to a second consumer. To preserve ordering, later messages with the
             // same key stay blocked until that consumer has finished too.
             backoff.onSuccess();
-            lease(redelivered.get(), redelivered.get().lease.asStale(false));
+            lease(redelivered.get(), redelivered.get().lease.asStaleAfterSeek(false));
         } else if (!queue(handle.queueId()).progress.isAcked(handle.offset())) {
             ack(handle);
         }
@@ -490,7 +498,7 @@ public final class LeaseTable {
         backoff.onSuccess();
         QueueDeliveryState queue = queue(handle.queueId());
         find(handle.queueId(), handle.offset()).ifPresent(delivery -> {
-            consumers.onResponded(delivery.lease.clientId(), delivery);
+            consumerCrashTracker.onAckOrNack(delivery.lease.clientId(), delivery);
             removeMessage(delivery);
         });
         ackOrSkip(queue, new ProgressChange.Acked(handle.offset(), 1));
@@ -528,9 +536,9 @@ public final class LeaseTable {
                 new Lease(attempt, visibleAtMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
         delivery.maybeUndelivered = false;
-        consumers.onResponded(clientId, delivery);
+        consumerCrashTracker.onAckOrNack(clientId, delivery);
         return new ReceiptHandle(
-                groupHash,
+                consumerGroupHash,
                 topicId,
                 handle.queueId(),
                 handle.offset(),
@@ -549,7 +557,8 @@ public final class LeaseTable {
     /** Extends or recreates the message's lease if necessary, so that it lasts at least until the given time. */
     public void ensureLeased(ReceiptHandle handle, String clientId, long untilMillis) {
         boolean isHeld = find(handle.queueId(), handle.offset())
-                .filter(known -> known.lease.nonce() == handle.nonce() && known.lease.visibleAtMillis() >= untilMillis)
+                .filter(known ->
+                        known.lease.receiptNonce() == handle.nonce() && known.lease.visibleAtMillis() >= untilMillis)
                 .isPresent();
         if (!isHeld) {
             extendLease(handle, clientId, untilMillis);
@@ -561,7 +570,7 @@ public final class LeaseTable {
     /** Returns the offsets of delivered but unacknowledged messages below the given one, in ascending order. */
     public List<Long> unackedOffsets(int queueId, long below) {
         return queue(queueId).deliveries.headMap(below, false).values().stream()
-                .filter(known -> known.lease.wasDelivered() && !known.lease.isStale())
+                .filter(known -> known.lease.wasDelivered() && !known.lease.isStaleAfterSeek())
                 .map(known -> known.offset)
                 .toList();
     }
@@ -597,10 +606,10 @@ public final class LeaseTable {
     }
 
     /** Returns the offset of another in-flight message that blocks the message group with the given hash. */
-    public OptionalLong otherBlockingOffset(int queueId, long offset, int hash) {
+    public OptionalLong otherOffsetBlockingMessageGroup(int queueId, long offset, int hash) {
         return queue(queueId)
                 .fifoScheduler
-                .map(groups -> groups.otherBlockingOffset(offset, hash))
+                .map(groups -> groups.otherOffsetBlockingMessageGroup(offset, hash))
                 .orElse(OptionalLong.empty());
     }
 
@@ -609,7 +618,9 @@ public final class LeaseTable {
      * nothing if the message's lease no longer has the given nonce, for example because it was redelivered.
      */
     public void onDlqMoveCompleted(int queueId, long offset, long nonce) {
-        if (find(queueId, offset).filter(known -> known.lease.nonce() == nonce).isPresent()) {
+        if (find(queueId, offset)
+                .filter(known -> known.lease.receiptNonce() == nonce)
+                .isPresent()) {
             onDlqMoveCompleted(queueId, offset);
         }
     }
@@ -617,7 +628,7 @@ public final class LeaseTable {
     /** Acknowledges a message after an atomic send has committed, unless offsets were reset since its delivery. */
     public void markAcked(ReceiptHandle handle) {
         QueueDeliveryState queue = queue(handle.queueId());
-        if (handle.nonce() >= Math.max(minHandleNonce, queue.progress.minValidNonce())) {
+        if (handle.nonce() >= Math.max(lowestValidReceiptHandleNonce, queue.progress.minValidReceiptNonce())) {
             backoff.onSuccess();
             onDlqMoveCompleted(handle.queueId(), handle.offset());
         }
@@ -633,7 +644,7 @@ public final class LeaseTable {
             removeMessage(delivery);
             apply(queue, new ProgressChange.Acked(offset, 1));
         });
-        listener.checkQueue(queue);
+        listener.onQueueMayHaveMessages(queue);
     }
 
     /** Acknowledges, undelivered, a message redriven for another group. Counts as neither success nor failure. */
@@ -660,7 +671,7 @@ public final class LeaseTable {
     /** Applies and replicates the change, and rechecks the queue, because a message group may now be unblocked. */
     private void ackOrSkip(QueueDeliveryState queue, ProgressChange done) {
         applyAndRecord(queue, done);
-        listener.checkQueue(queue);
+        listener.onQueueMayHaveMessages(queue);
     }
 
     void lease(UnackedMessage delivery, Lease lease) {
@@ -686,18 +697,18 @@ public final class LeaseTable {
 
     private void track(UnackedMessage delivery) {
         delivery.state = UnackedMessage.State.IN_FLIGHT;
-        delivery.leasedNanos = consumers.nanoTime();
+        delivery.leasedAtNanos = consumerCrashTracker.nanoTime();
         delivery.queue.deliveries.put(delivery.offset, delivery);
         index.add(delivery);
         if (!closed) {
-            consumers.addLease(delivery.lease.clientId());
+            consumerCrashTracker.addLease(delivery.lease.clientId());
         }
     }
 
     /** Records that the message is no longer leased to a consumer. */
     private void endLease(UnackedMessage delivery, UnackedMessage.State state) {
         if (delivery.state == UnackedMessage.State.IN_FLIGHT && !closed) {
-            consumers.removeLease(delivery.lease.clientId());
+            consumerCrashTracker.removeLease(delivery.lease.clientId());
         }
         index.onExpired(delivery);
         delivery.state = state;
@@ -705,7 +716,7 @@ public final class LeaseTable {
 
     private void untrack(UnackedMessage delivery) {
         if (delivery.state == UnackedMessage.State.IN_FLIGHT && !closed) {
-            consumers.removeLease(delivery.lease.clientId());
+            consumerCrashTracker.removeLease(delivery.lease.clientId());
         } else if (delivery.state == UnackedMessage.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
         }
@@ -715,7 +726,7 @@ public final class LeaseTable {
     void removeMessage(UnackedMessage delivery) {
         untrack(delivery);
         delivery.queue.deliveries.remove(delivery.offset);
-        delivery.queue.poison.removeSuspect(delivery);
+        delivery.queue.poisonMessageDetector.removeSuspect(delivery);
     }
 
     void applyAndRecord(QueueDeliveryState queue, ProgressChange change) {
@@ -725,7 +736,7 @@ public final class LeaseTable {
 
     private void apply(QueueDeliveryState queue, ProgressChange change) {
         change.applyTo(queue.progress);
-        chargeAckedMemory(queue);
+        updateAckTrackingMemory(queue);
         queue.fifoScheduler.ifPresent(groups -> {
             if (change instanceof ProgressChange.Acked acked) {
                 groups.onAcked(acked.firstOffset(), acked.firstOffset() + acked.count());
@@ -733,13 +744,13 @@ public final class LeaseTable {
                 groups.onAcked(0, advanced.offset());
             } else if (change instanceof ProgressChange.Leased given) {
                 for (long offset = given.firstOffset(); offset < given.firstOffset() + given.count(); offset++) {
-                    groups.block(offset);
+                    groups.blockMessageGroupOf(offset);
                 }
             }
         });
     }
 
-    private void chargeAckedMemory(QueueDeliveryState queue) {
+    private void updateAckTrackingMemory(QueueDeliveryState queue) {
         ackTrackingMemory.charge(queue.progress.ackedOffsetsMemoryBytes() - queue.ackTrackingBytes);
         queue.ackTrackingBytes = queue.progress.ackedOffsetsMemoryBytes();
     }

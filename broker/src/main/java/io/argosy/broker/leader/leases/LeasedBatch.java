@@ -42,8 +42,8 @@ public final class LeasedBatch {
     }
 
     /** Returns the key that identifies the receive request and its retries; 0 if the client never retries a request. */
-    long attemptKey() {
-        return ranges.get(0).lease().attemptKey();
+    long receiveAttemptKey() {
+        return ranges.get(0).lease().receiveAttemptHash();
     }
 
     void add(LeasedRange range) {

@@ -101,7 +101,7 @@ public final class OfflineFilterBacklogCounter {
         }
         Set<MessageFilter> present =
                 leases.liveness().filters(group, topic.name()).orElse(Set.of());
-        long keepMillis = leases.policies().filterRetention(group).toMillis();
+        long keepMillis = leases.deliverySettings().filterRetention(group).toMillis();
         long nowMillis = leases.clock().millis();
         for (RetainedFilter retained : stored) {
             OfflineFilterTracker.parse(retained)

@@ -32,7 +32,7 @@ final class OfflineFilterTracker {
     private static final long RETRY_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
     /** How many times per retention period the "last used" time of a filter in use is replicated. */
-    private static final int REFRESHES_PER_PERIOD = 24;
+    private static final int REFRESHES_PER_RETENTION_PERIOD = 24;
 
     private static final long REFRESH_MILLIS_MIN = TimeUnit.SECONDS.toMillis(10);
 
@@ -43,7 +43,7 @@ final class OfflineFilterTracker {
     /** As seen by this leader. An entry is removed once it is certain that no client uses the filter. */
     private final Map<MessageFilter, Long> lastUsedMillis = new HashMap<>();
     /** For each message filter, the time of its last use, if that time has not been replicated yet. */
-    private final Map<MessageFilter, Long> unreplicatedUses = new HashMap<>();
+    private final Map<MessageFilter, Long> unreplicatedLastUseTimes = new HashMap<>();
 
     private long nextTryMillis;
     private long backoffMillis = RETRY_MILLIS;
@@ -69,7 +69,7 @@ final class OfflineFilterTracker {
 
     /** Returns how often a filter's time of last use is replicated: once an hour by default. */
     private static long refreshMillis(long keepMillis) {
-        return Math.max(keepMillis / REFRESHES_PER_PERIOD, REFRESH_MILLIS_MIN);
+        return Math.max(keepMillis / REFRESHES_PER_RETENTION_PERIOD, REFRESH_MILLIS_MIN);
     }
 
     /**
@@ -80,37 +80,37 @@ final class OfflineFilterTracker {
      * @param complete whether the filters of all the consumer group's clients are known
      */
     Set<MessageFilter> update(Set<MessageFilter> now, boolean complete) {
-        if (!context.policies().retainsFilters()) {
+        if (!context.deliverySettings().isFilterRetentionEnabled()) {
             return Set.of();
         }
         Map<MessageFilter, Long> used = storedFilters();
-        if (used.isEmpty() && unreplicatedUses.isEmpty() && now.stream().allMatch(MessageFilter::matchesAll)) {
+        if (used.isEmpty() && unreplicatedLastUseTimes.isEmpty() && now.stream().allMatch(MessageFilter::matchesAll)) {
             return Set.of();
         }
         long nowMillis = context.clock().millis();
-        long keepMillis = context.policies().filterRetention(group).toMillis();
+        long keepMillis = context.deliverySettings().filterRetention(group).toMillis();
         now.forEach(filter -> lastUsedMillis.put(filter, nowMillis));
         if (complete) {
             lastUsedMillis.forEach((filter, millis) -> {
                 if (!now.contains(filter) && millis > used.getOrDefault(filter, 0L)) {
-                    unreplicatedUses.put(filter, millis);
+                    unreplicatedLastUseTimes.put(filter, millis);
                 }
             });
             lastUsedMillis.keySet().retainAll(now);
         }
         for (MessageFilter filter : now) {
             if (nowMillis - used.getOrDefault(filter, 0L) >= refreshMillis(keepMillis)) {
-                unreplicatedUses.put(filter, nowMillis);
+                unreplicatedLastUseTimes.put(filter, nowMillis);
             }
         }
         List<MessageFilter> expired = used.keySet().stream()
-                .filter(filter -> !now.contains(filter) && !unreplicatedUses.containsKey(filter))
+                .filter(filter -> !now.contains(filter) && !unreplicatedLastUseTimes.containsKey(filter))
                 .filter(filter -> isExpired(used.getOrDefault(filter, 0L), nowMillis, keepMillis))
                 .toList();
-        unreplicatedUses.values().removeIf(millis -> isExpired(millis, nowMillis, keepMillis));
+        unreplicatedLastUseTimes.values().removeIf(millis -> isExpired(millis, nowMillis, keepMillis));
         replicate(nowMillis, complete ? expired : List.of());
         Set<MessageFilter> absent = new HashSet<>(used.keySet());
-        absent.addAll(unreplicatedUses.keySet());
+        absent.addAll(unreplicatedLastUseTimes.keySet());
         absent.removeAll(now);
         expired.forEach(absent::remove);
         return absent;
@@ -126,12 +126,12 @@ final class OfflineFilterTracker {
     }
 
     private void replicate(long nowMillis, List<MessageFilter> expired) {
-        if (unreplicatedUses.isEmpty() && expired.isEmpty()) {
+        if (unreplicatedLastUseTimes.isEmpty() && expired.isEmpty()) {
             backoffMillis = RETRY_MILLIS;
         } else if (nowMillis >= nextTryMillis || nextTryMillis - nowMillis > RETRY_MILLIS_MAX) {
             nextTryMillis = nowMillis + backoffMillis;
             backoffMillis = Math.min(2 * backoffMillis, RETRY_MILLIS_MAX);
-            Map<MessageFilter, Long> told = Map.copyOf(unreplicatedUses);
+            Map<MessageFilter, Long> told = Map.copyOf(unreplicatedLastUseTimes);
             List<RetainedFilter> news = new ArrayList<>();
             told.forEach((filter, usedMillis) -> news.add(toRetained(filter, usedMillis)));
             expired.forEach(filter -> news.add(toRetained(filter, 0)));
@@ -140,7 +140,7 @@ final class OfflineFilterTracker {
                 if (outcome.isDone()) {
                     // The filters' times of last use are now replicated, so drop the local copies. Otherwise they would
                     // bring back a filter that an operator removes later.
-                    context.loop().execute(() -> told.forEach(unreplicatedUses::remove));
+                    context.loop().execute(() -> told.forEach(unreplicatedLastUseTimes::remove));
                 }
             });
         }

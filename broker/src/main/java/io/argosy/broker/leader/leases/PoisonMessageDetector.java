@@ -22,18 +22,18 @@ final class PoisonMessageDetector {
                     (UnackedMessage delivery) -> delivery.lease.attempt())
             .thenComparing(delivery -> -delivery.offset);
 
-    private final ConsumerCrashTracker consumers;
+    private final ConsumerCrashTracker consumerCrashTracker;
     private final Set<UnackedMessage> suspects = new HashSet<>();
 
-    PoisonMessageDetector(ConsumerCrashTracker consumers) {
-        this.consumers = consumers;
+    PoisonMessageDetector(ConsumerCrashTracker consumerCrashTracker) {
+        this.consumerCrashTracker = consumerCrashTracker;
     }
 
     private static boolean isSuspect(UnackedMessage delivery) {
-        return delivery.excusedFailures >= SUSPECT_FAILURES_MIN;
+        return delivery.failuresNotCountedAsAttempts >= SUSPECT_FAILURES_MIN;
     }
 
-    void onExcusedFailure(UnackedMessage delivery) {
+    void onUncountedDeliveryFailure(UnackedMessage delivery) {
         if (isSuspect(delivery)) {
             suspects.add(delivery);
         }
@@ -47,7 +47,7 @@ final class PoisonMessageDetector {
 
     /** Empty if there is no suspect to redeliver, or if the consumer is still being tested with another one. */
     Optional<UnackedMessage> nextSuspect(String clientId, LongPredicate wanted) {
-        if (suspects.isEmpty() || consumers.isInPoisonProbe(clientId)) {
+        if (suspects.isEmpty() || consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
             return Optional.empty();
         }
         return suspects.stream()
@@ -67,10 +67,11 @@ final class PoisonMessageDetector {
         if (!isSuspect(delivery)) {
             return true;
         }
-        if (chosen.filter(delivery::equals).isEmpty() || consumers.isInPoisonProbe(clientId)) {
+        if (chosen.filter(delivery::equals).isEmpty()
+                || consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
             return false;
         }
-        consumers.startPoisonProbe(clientId, delivery);
+        consumerCrashTracker.startPoisonMessageTest(clientId, delivery);
         return true;
     }
 }

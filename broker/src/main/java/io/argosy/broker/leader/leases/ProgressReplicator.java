@@ -163,7 +163,7 @@ public final class ProgressReplicator {
         urgent = false;
         List<QueueChange> changes = pendingChanges;
         pendingChanges = new ArrayList<>();
-        int fitting = countThatFits(changes);
+        int fitting = countChangesFittingOneEntry(changes);
         if (fitting < changes.size()) {
             int end = entrySplitIndex(changes, fitting);
             pendingChanges.addAll(changes.subList(end, changes.size()));
@@ -181,7 +181,7 @@ public final class ProgressReplicator {
         send(entry);
     }
 
-    private static int countThatFits(List<QueueChange> changes) {
+    private static int countChangesFittingOneEntry(List<QueueChange> changes) {
         int count = 0;
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
             boolean hasText = changes.get(count).change() instanceof ProgressChange.Leased leased
@@ -230,7 +230,7 @@ public final class ProgressReplicator {
             onOutcome(entry, NOT_LEADER);
             return;
         }
-        if (loop.nanoTime() - entry.sinceNanos > ConsumeConfig.BUSY_TIMEOUT.toNanos()) {
+        if (loop.nanoTime() - entry.sinceNanos > ConsumeConfig.LOG_BUSY_TIMEOUT.toNanos()) {
             entry.finish(later);
             takeCallbacks().forEach(callback -> callback.accept(later));
         }

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * because they do not show whether the consumer is still working on the message or never received it.
  *
  * <p>Some consumers cannot renew leases, so their leases are long. To redeliver lost messages sooner, a lease counts as
- * unconfirmed until it is renewed or is older than {@link #UNCONFIRMED_PERIOD}. When a connection of its consumer ends or the
+ * unconfirmed until it is renewed or is older than {@link #LOST_DELIVERY_DETECTION_PERIOD}. When a connection of its consumer ends or the
  * leader changes, an unconfirmed lease is cut to {@link #SHORTENED_LEASE}. A lost message that this rule misses is still
  * redelivered after the acknowledgement timeout.
  *
@@ -28,19 +28,19 @@ public final class PushLeaseAdjuster {
      * in transit. A dead connection is detected within this time, because each connection is pinged once a minute and
      * has 20 s to respond.
      */
-    static final Duration UNCONFIRMED_PERIOD = Duration.ofSeconds(90);
+    static final Duration LOST_DELIVERY_DETECTION_PERIOD = Duration.ofSeconds(90);
 
     /** The time to acknowledge a message whose response to a push consumer may have been lost. */
     static final Duration SHORTENED_LEASE = Duration.ofSeconds(30);
 
     private final LeaseTable leases;
     private final LeaseIndex index;
-    private final ConsumerCrashTracker consumers;
+    private final ConsumerCrashTracker consumerCrashTracker;
 
-    PushLeaseAdjuster(LeaseTable leases, LeaseIndex index, ConsumerCrashTracker consumers) {
+    PushLeaseAdjuster(LeaseTable leases, LeaseIndex index, ConsumerCrashTracker consumerCrashTracker) {
         this.leases = leases;
         this.index = index;
-        this.consumers = consumers;
+        this.consumerCrashTracker = consumerCrashTracker;
     }
 
     /**
@@ -83,29 +83,29 @@ public final class PushLeaseAdjuster {
      * noticed. Unlike recently sent messages, they are then not redelivered early if the consumer disconnects. Call
      * this method every few seconds.
      */
-    void confirmOldLeases() {
-        long nowNanos = consumers.nanoTime();
-        index.unexpiredMessages(known ->
-                        known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED_PERIOD.toNanos())
-                .forEach(known -> leases.lease(known, known.lease.asConfirmed()));
+    void markOldDeliveriesAsReceived() {
+        long nowNanos = consumerCrashTracker.nanoTime();
+        index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed()
+                        && nowNanos - known.leasedAtNanos >= LOST_DELIVERY_DETECTION_PERIOD.toNanos())
+                .forEach(known -> leases.lease(known, known.lease.withDeliveryConfirmed()));
     }
 
     /**
      * Returns the send times of recent deliveries that may not have reached their consumers, by lease nonce (ID). These
      * times exist only in memory, so the caller must save them before it discards the lease table.
      */
-    Map<Long, Long> deliveryNanos() {
-        return index.unexpiredMessages(known -> known.lease.isUnconfirmed()).stream()
+    Map<Long, Long> deliveryTimesByLeaseNonce() {
+        return index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed()).stream()
                 .collect(Collectors.toMap(
-                        known -> known.lease.receiptHandleNonce(), known -> known.leasedNanos, Math::max));
+                        known -> known.lease.receiptHandleNonce(), known -> known.leasedAtNanos, Math::max));
     }
 
-    /** Restores the previous lease table's {@link #deliveryNanos} after a rebuild within the same Raft term. */
+    /** Restores the previous lease table's {@link #deliveryTimesByLeaseNonce} after a rebuild within the same Raft term. */
     void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
-        index.unexpiredMessages(known -> known.lease.isUnconfirmed())
-                .forEach(known -> known.leasedNanos =
-                        nanosByNonce.getOrDefault(known.lease.receiptHandleNonce(), known.leasedNanos));
-        confirmOldLeases();
+        index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed())
+                .forEach(known -> known.leasedAtNanos =
+                        nanosByNonce.getOrDefault(known.lease.receiptHandleNonce(), known.leasedAtNanos));
+        markOldDeliveriesAsReceived();
     }
 
     /**
@@ -115,13 +115,13 @@ public final class PushLeaseAdjuster {
      * @return whether the client has lost a connection and has unacknowledged messages
      */
     boolean shortenIfDisconnected(String clientId, long nowMillis) {
-        Optional<Duration> ago = consumers.disconnectedFor(clientId);
+        Optional<Duration> ago = consumerCrashTracker.timeSinceDisconnect(clientId);
         if (ago.isEmpty() || !index.hasAutoRenewingLeases(clientId)) {
             return false;
         }
         leases.adjustForClockJump(nowMillis);
-        index.unexpiredMessages(known ->
-                        known.lease.isUnconfirmed() && known.lease.clientId().equals(clientId))
+        index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed()
+                        && known.lease.clientId().equals(clientId))
                 .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
         return true;
     }
@@ -132,8 +132,8 @@ public final class PushLeaseAdjuster {
      */
     public void shortenLeasesOfOmittedMessages(LeasedBatch.LeasedRange slice, long nowMillis) {
         leases.adjustForClockJump(nowMillis);
-        leases.stillLeased(slice).stream()
-                .filter(known -> known.lease.isUnconfirmed())
+        leases.messagesStillLeased(slice).stream()
+                .filter(known -> known.lease.isDeliveryUnconfirmed())
                 .forEach(known -> shorten(known, nowMillis));
     }
 
@@ -146,8 +146,9 @@ public final class PushLeaseAdjuster {
      * @param graceEndMillis the earliest time at which a renewable lease may expire
      */
     void adjustPreviousTermLeases(long startMillis, long graceEndMillis) {
-        for (UnackedMessage known : index.unexpiredMessages(message -> !consumers.isOfThisTerm(message.lease))) {
-            if (known.lease.isUnconfirmed()) {
+        for (UnackedMessage known :
+                index.unexpiredMessages(message -> !consumerCrashTracker.isOfThisTerm(message.lease))) {
+            if (known.lease.isDeliveryUnconfirmed()) {
                 shorten(known, startMillis);
             }
             if (known.lease.kind() == Lease.Kind.RENEWABLE && known.lease.visibleAtMillis() < graceEndMillis) {

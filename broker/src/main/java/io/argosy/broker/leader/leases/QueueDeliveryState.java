@@ -21,26 +21,26 @@ public final class QueueDeliveryState {
     final NavigableMap<Long, UnackedMessage> redeliverable = new TreeMap<>();
 
     /** The offset that was last redelivered as a probe of {@link FailingConsumerBackoff}. */
-    long lastProbedOffset = -1;
+    long lastRedeliveredBackoffProbeOffset = -1;
 
     /** The queue's newest offset, if it was just delivered as a backoff probe; otherwise -1. */
-    long probedOffset = -1;
+    long newMessageBackoffProbeOffset = -1;
 
-    final PoisonMessageDetector poison;
+    final PoisonMessageDetector poisonMessageDetector;
     /** The queue's end offset, which is one past the last committed message that this replica has applied. */
     long endOffset;
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean inReadyQueues;
-    /** Messages matching no filter were skipped up to this offset. Reset when {@link #generation} changes. */
-    long filteredUpTo;
+    /** Messages matching no filter were skipped up to this offset. Reset when {@link #filterSetVersion} changes. */
+    long unmatchedSkippedUpToOffset;
 
-    int generation;
+    int filterSetVersion;
     /**
      * The offset up to which a FIFO queue's messages have been tested against the connected consumers' filters
      * ({@link #onlineFilterMatches}). A tested message that matches no filter is set aside, so that it does not block its ordering
      * key.
      */
-    long deferredEndOffset;
+    long onlineFiltersTestedUpToOffset;
 
     List<FilterMatchOffsets> onlineFilterMatches = List.of();
     /** The base offset when the last filter scan started. Prevents a second scan from the same offset. */
@@ -60,16 +60,18 @@ public final class QueueDeliveryState {
         this.key = key;
         this.progress = progress;
         this.endOffset = endOffset;
-        this.poison = new PoisonMessageDetector(consumers);
+        this.poisonMessageDetector = new PoisonMessageDetector(consumers);
         this.fifoScheduler = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
-                        progress.baseOffset(), offset -> progress.isAcked(offset) || isDeferred(offset), groupBytes))
+                        progress.baseOffset(),
+                        offset -> progress.isAcked(offset) || isDeferredByFilters(offset),
+                        groupBytes))
                 : Optional.empty();
     }
 
     /** A deferred message matches no connected consumer's filter, and does not block its message group. */
-    private boolean isDeferred(long offset) {
-        if (offset >= deferredEndOffset) {
+    private boolean isDeferredByFilters(long offset) {
+        if (offset >= onlineFiltersTestedUpToOffset) {
             return false;
         }
         for (FilterMatchOffsets matches : onlineFilterMatches) {
@@ -81,16 +83,16 @@ public final class QueueDeliveryState {
     }
 
     /** Returns whether the deferred messages must be tested against this filter, which may be new. */
-    boolean isDeferredFor(MessageFilter filter) {
-        return deferredEndOffset > 0
+    boolean mustRetestDeferredMessagesWith(MessageFilter filter) {
+        return onlineFiltersTestedUpToOffset > 0
                 && onlineFilterMatches.stream()
                         .noneMatch(matches -> matches.filter.equals(filter) && !matches.isDropped());
     }
 
     /** Makes the deferred messages deliverable again. Call this when a new filter may match them. */
-    void restoreDeferred() {
-        if (deferredEndOffset > 0) {
-            deferredEndOffset = 0;
+    void makeUnmatchedMessagesDeliverable() {
+        if (onlineFiltersTestedUpToOffset > 0) {
+            onlineFiltersTestedUpToOffset = 0;
             fifoScheduler.ifPresent(known -> known.reset(progress.baseOffset()));
         }
     }

@@ -67,7 +67,7 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             private long visit(List<ConsecutiveMessageRange> ranges, long offset, boolean tags, HashVisitor visitor) {
                 for (ConsecutiveMessageRange range : ranges) {
                     for (int i = 0; i < range.count(); i++) {
-                        visitor.visit(range.baseOffset() + i, tags ? range.tagHash(i) : range.groupHash(i));
+                        visitor.visit(range.baseOffset() + i, tags ? range.tagHash(i) : range.messageGroupHash(i));
                     }
                 }
                 return ranges.isEmpty() ? offset : ranges.get(ranges.size() - 1).endOffset();

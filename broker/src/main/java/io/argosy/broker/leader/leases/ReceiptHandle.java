@@ -29,7 +29,7 @@ import java.util.zip.CRC32C;
  * <p>Older brokers read the broker group and the time as one number. They accept the handle, with a later expiry.
  */
 public record ReceiptHandle(
-        long groupHash,
+        long consumerGroupHash,
         int topicId,
         int queueId,
         long offset,
@@ -53,7 +53,7 @@ public record ReceiptHandle(
                 queue.queueId(),
                 offset,
                 lease.attempt(),
-                lease.nonce(),
+                lease.receiptNonce(),
                 lease.visibleAtMillis(),
                 lease.autoRenew());
     }
@@ -67,7 +67,7 @@ public record ReceiptHandle(
         ByteBuffer bytes = ByteBuffer.allocate(SIZE_BYTES)
                 .put(VERSION)
                 .put((byte) (autoRenew ? 1 : 0))
-                .putLong(groupHash)
+                .putLong(consumerGroupHash)
                 .putInt(topicId)
                 .putInt(queueId)
                 .putLong(offset)

@@ -35,7 +35,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     public record LeaseRequest(
             int messagesMax,
             String clientId,
-            long attemptKey,
+            long receiveAttemptKey,
             long visibleAtMillis,
             long nonce,
             Lease.Kind kind,
@@ -43,7 +43,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             MessageFilter filter) {
 
         private LeaseRequest forSingleMessage() {
-            return new LeaseRequest(1, clientId, attemptKey, visibleAtMillis, nonce, kind, onePerMessageGroup, filter);
+            return new LeaseRequest(
+                    1, clientId, receiveAttemptKey, visibleAtMillis, nonce, kind, onePerMessageGroup, filter);
         }
     }
 
@@ -57,7 +58,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** The unacknowledged messages that a subscription may have even if the leader's memory is exhausted. */
-    public static final int IN_FLIGHT_MIN = 64;
+    public static final int GUARANTEED_IN_FLIGHT_MESSAGES = 64;
 
     public final LeaseTable leases;
 
@@ -69,10 +70,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final SubscriptionFilters.FilterEnvironment environment;
     private final Deque<QueueDeliveryState> readyQueues = new ArrayDeque<>();
     /** Whether the last {@link #lease} left messages in a queue because there was no memory to track them. */
-    private boolean backlogLimited;
+    private boolean deliveryLimitedByMemory;
 
     /** The user of the most recent receive request, who is charged for this dispatcher's memory. */
-    private String chargedUser = "";
+    private String userChargedForMemory = "";
 
     SubscriptionDispatcher(
             String group,
@@ -90,7 +91,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         this.environment = environment;
         this.config = config;
         this.backoff = backoff;
-        this.filterMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FILTERED_MESSAGES));
+        this.filterMemory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.FILTERED_MESSAGES));
         this.leases = new LeaseTable(
                 group, topicId, queueCount, fifo, memory, journal, lastAttempts, backoff, consumers, this);
         this.filters = new SubscriptionFilters(environment, filterMemory);
@@ -110,7 +111,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     void openQueue(int queueId, QueueProgress progress, long end, long start) {
         QueueDeliveryState queue = leases.openQueue(queueId, progress, end);
         start(queue, id -> start);
-        checkQueue(queue);
+        onQueueMayHaveMessages(queue);
     }
 
     void onAppended(int queueId, long end, IntToLongFunction startOf) {
@@ -118,7 +119,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         if (end > queue.endOffset) {
             queue.endOffset = end;
             start(queue, startOf);
-            checkQueue(queue);
+            onQueueMayHaveMessages(queue);
         }
     }
 
@@ -127,12 +128,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     public void onRedeliverable(UnackedMessage delivery) {
         QueueDeliveryState queue = delivery.queue;
         long offset = delivery.offset;
-        if (offset < queue.filteredUpTo) {
+        if (offset < queue.unmatchedSkippedUpToOffset) {
             filters.matches(queue, deliverableEndOffset(queue))
                     .filter(matches -> !matches.acceptsAll() && offset < matches.scannedUpTo())
                     .ifPresent(matches -> skipUnmatched(queue, matches, offset, offset + 1));
         }
-        checkQueue(queue);
+        onQueueMayHaveMessages(queue);
     }
 
     /**
@@ -142,7 +143,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * acknowledged.
      */
     private void dropMessagesSkippedByReset(QueueDeliveryState queue) {
-        while (leases.isAckMemoryFull()) {
+        while (leases.isAckTrackingMemoryFull()) {
             long base = queue.progress.baseOffset();
             UnackedMessage first = queue.deliveries.get(base);
             if (first == null || !first.lease.isSkipped()) {
@@ -192,12 +193,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         if (isFull()) {
             return leases.count() < config.leasesMax() ? StallReason.IN_FLIGHT_MEMORY : StallReason.IN_FLIGHT_LIMIT;
         }
-        return backlogLimited ? StallReason.BACKLOG_MEMORY : StallReason.NONE;
+        return deliveryLimitedByMemory ? StallReason.BACKLOG_MEMORY : StallReason.NONE;
     }
 
     /** Returns how many new messages fit the limit of unacknowledged ones. Redeliveries are already counted. */
     private int remainingUnackedCapacity() {
-        return (leases.isFull() ? Math.min(IN_FLIGHT_MIN, config.leasesMax()) : config.leasesMax()) - leases.count();
+        return (leases.isFull() ? Math.min(GUARANTEED_IN_FLIGHT_MESSAGES, config.leasesMax()) : config.leasesMax())
+                - leases.count();
     }
 
     /**
@@ -223,31 +225,33 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Leases up to the requested number of messages to a consumer, visiting the queues in round-robin order. */
     public LeasedBatch lease(LeaseRequest request) {
-        chargeTo(ClientKey.user(request.clientId));
+        chargeMemoryToUser(ClientKey.user(request.clientId));
         filters.setFilter(request.clientId, request.filter);
-        backlogLimited = false;
+        deliveryLimitedByMemory = false;
         if (fifo) {
             leases.queues().stream()
-                    .filter(queue -> queue.isDeferredFor(request.filter))
+                    .filter(queue -> queue.mustRetestDeferredMessagesWith(request.filter))
                     .forEach(queue -> {
-                        queue.restoreDeferred();
-                        checkQueue(queue);
+                        queue.makeUnmatchedMessagesDeliverable();
+                        onQueueMayHaveMessages(queue);
                     });
         }
-        return backoff.isActive() ? leaseProbe(request.forSingleMessage()) : lease(request, Redelivery.LOWEST);
+        return backoff.isActive()
+                ? leaseBackoffProbeMessage(request.forSingleMessage())
+                : lease(request, Redelivery.LOWEST);
     }
 
-    private void chargeTo(String user) {
-        if (!user.equals(chargedUser)) {
-            chargedUser = user;
-            leases.chargeTo(user);
+    private void chargeMemoryToUser(String user) {
+        if (!user.equals(userChargedForMemory)) {
+            userChargedForMemory = user;
+            leases.chargeMemoryToUser(user);
             filterMemory.chargeTo(user);
         }
     }
 
     /** Leases at most one backoff probe. Prefers a new message, or poison messages would be retried forever. */
-    private LeasedBatch leaseProbe(LeaseRequest request) {
-        if (!backoff.mayProbe(request.clientId)) {
+    private LeasedBatch leaseBackoffProbeMessage(LeaseRequest request) {
+        if (!backoff.mayDeliverProbeMessage(request.clientId)) {
             return new LeasedBatch(false);
         }
         int before = leases.count();
@@ -274,9 +278,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             } else if (request.filter.matchesAll()) {
                 lease(queue, redelivery, request, batch);
             } else {
-                leaseMatching(queue, redelivery, request, batch);
+                leaseMessagesMatchingFilter(queue, redelivery, request, batch);
             }
-            checkQueue(queue);
+            onQueueMayHaveMessages(queue);
         }
         return batch;
     }
@@ -290,18 +294,18 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void probeWithNewestMessage(QueueDeliveryState queue, LeaseRequest request, LeasedBatch batch) {
         FilterMatchOffsets matches = filters.matchesOf(queue, request.filter);
         OptionalLong newest;
-        if (queue.deliveries.containsKey(queue.probedOffset)) {
+        if (queue.deliveries.containsKey(queue.newMessageBackoffProbeOffset)) {
             newest = OptionalLong.empty();
         } else if (queue.fifoScheduler.isPresent()) {
             newest = queue.fifoScheduler
                     .get()
-                    .selectNewest(offset -> matches.matches(offset) && isUndelivered(queue, offset));
+                    .selectNewestDeliverableOffset(offset -> matches.matches(offset) && isUndelivered(queue, offset));
         } else {
             newest = matches.newestUndelivered(queue.progress, deliverableEndOffset(queue));
             newest.ifPresent(offset -> grantLease(queue, offset, 1, 1, request, batch));
         }
-        queue.probedOffset = newest.orElse(-1);
-        scanMore(queue, matches);
+        queue.newMessageBackoffProbeOffset = newest.orElse(-1);
+        scanForMoreFilterMatches(queue, matches);
     }
 
     private void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
@@ -319,7 +323,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
             grantLease(queue, first, (int) (end - first), 1, request, batch);
         }
-        backlogLimited |= queue.progress.nextOffset() < queue.endOffset;
+        deliveryLimitedByMemory |= queue.progress.nextOffset() < queue.endOffset;
     }
 
     private void redeliver(
@@ -330,7 +334,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             LeasedBatch batch) {
         switch (redelivery) {
             case LOWEST -> redeliverDue(queue, wanted, request, batch);
-            case ROUND_ROBIN -> redeliverProbe(queue, wanted, request, batch);
+            case ROUND_ROBIN -> redeliverBackoffProbeMessage(queue, wanted, request, batch);
             case NONE -> {}
         }
     }
@@ -341,15 +345,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * the suspect with the most delivery attempts, would always be the same message, because these tests do not count
      * as attempts.
      */
-    private void redeliverProbe(
+    private void redeliverBackoffProbeMessage(
             QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
         for (Map<Long, UnackedMessage> part : List.of(
-                queue.redeliverable.tailMap(queue.lastProbedOffset, false),
-                queue.redeliverable.headMap(queue.lastProbedOffset, true))) {
+                queue.redeliverable.tailMap(queue.lastRedeliveredBackoffProbeOffset, false),
+                queue.redeliverable.headMap(queue.lastRedeliveredBackoffProbeOffset, true))) {
             for (UnackedMessage delivery : part.values()) {
                 if (wanted.test(delivery.offset)
-                        && queue.poison.mayDeliver(delivery, request.clientId, Optional.of(delivery))) {
-                    queue.lastProbedOffset = delivery.offset;
+                        && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, Optional.of(delivery))) {
+                    queue.lastRedeliveredBackoffProbeOffset = delivery.offset;
                     grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
                     return;
                 }
@@ -359,18 +363,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
-        Optional<UnackedMessage> suspect = queue.poison.nextSuspect(request.clientId, wanted);
+        Optional<UnackedMessage> suspect = queue.poisonMessageDetector.nextSuspect(request.clientId, wanted);
         for (Map.Entry<Long, UnackedMessage> next = queue.redeliverable.firstEntry();
                 next != null && batch.messageCount() < request.messagesMax;
                 next = queue.redeliverable.higherEntry(next.getKey())) {
             UnackedMessage delivery = next.getValue();
-            if (wanted.test(delivery.offset) && queue.poison.mayDeliver(delivery, request.clientId, suspect)) {
+            if (wanted.test(delivery.offset)
+                    && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, suspect)) {
                 grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
             }
         }
     }
 
-    private void leaseMatching(
+    private void leaseMessagesMatchingFilter(
             QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
         FilterMatchOffsets matches = filters.matchesOf(queue, request.filter);
         redeliver(queue, redelivery, matches::matches, request, batch);
@@ -391,7 +396,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
             next = matches.nextUndelivered();
         }
-        scanMore(queue, matches);
+        scanForMoreFilterMatches(queue, matches);
     }
 
     /** Leases the oldest undelivered messages of each message group that has no message in flight. */
@@ -403,14 +408,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             LeasedBatch batch) {
         dropMessagesSkippedByReset(queue);
         groups.skipTo(queue.progress.nextUnacked(groups.scanEndOffset()));
-        boolean further = groups.areInFlightGroupsKnown() && leaseUnblocked(queue, groups, redelivery, request, batch);
+        boolean further = groups.areInFlightGroupsKnown()
+                && leaseFromUnblockedMessageGroups(queue, groups, redelivery, request, batch);
         long limit = deliverableEndOffset(queue);
         // While the consumer group fails on every message, keep looking for more ordering keys, because each key found
         // so far may be blocked by a poison message.
         groups.scan(queue.progress.baseOffset(), limit, further || backoff.isActive())
                 .ifPresent(range -> environment.scanMessageGroups(queue.key.queueId(), range.from(), range.limit()));
-        backlogLimited |=
-                groups.scanEndOffset() < queue.endOffset && (groups.scanEndOffset() >= limit || !groups.hasMemory());
+        deliveryLimitedByMemory |= groups.scanEndOffset() < queue.endOffset
+                && (groups.scanEndOffset() >= limit || !groups.hasFreeMemory());
     }
 
     /**
@@ -419,7 +425,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @return whether reading further in the queue may help: the response is not full, and the consumer's filter
      *     rejected some candidates
      */
-    private boolean leaseUnblocked(
+    private boolean leaseFromUnblockedMessageGroups(
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
             Redelivery redelivery,
@@ -428,9 +434,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         Optional<FilterMatchOffsets> matching =
                 request.filter.matchesAll() ? Optional.empty() : Optional.of(filters.matchesOf(queue, request.filter));
         boolean unwanted = false;
-        List<FifoDeliveryScheduler.PendingGroup> aside = new ArrayList<>();
+        List<FifoDeliveryScheduler.PendingMessageGroup> aside = new ArrayList<>();
         while (batch.messageCount() < request.messagesMax) {
-            Optional<FifoDeliveryScheduler.PendingGroup> next = groups.pollReadyGroup();
+            Optional<FifoDeliveryScheduler.PendingMessageGroup> next = groups.pollReadyGroup();
             if (next.isEmpty()) {
                 break;
             }
@@ -441,7 +447,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 unwanted |= !wanted;
                 if (!wanted
                         || (known.isEmpty() && remainingUnackedCapacity(redelivery) <= 0)
-                        || (known.isPresent() && !queue.poison.mayDeliver(known.get(), request.clientId, known))) {
+                        || (known.isPresent()
+                                && !queue.poisonMessageDetector.mayDeliver(known.get(), request.clientId, known))) {
                     break;
                 }
                 groups.onDelivered(next.get(), offset);
@@ -455,14 +462,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         groups.requeue(aside);
         boolean isShort = batch.messageCount() < request.messagesMax;
         if (isShort) {
-            matching.ifPresent(filterMatches -> scanMore(queue, filterMatches));
+            matching.ifPresent(filterMatches -> scanForMoreFilterMatches(queue, filterMatches));
         }
         return isShort && unwanted;
     }
 
-    private void scanMore(QueueDeliveryState queue, FilterMatchOffsets matches) {
+    private void scanForMoreFilterMatches(QueueDeliveryState queue, FilterMatchOffsets matches) {
         long limit = deliverableEndOffset(queue);
-        backlogLimited |= !filters.scanMore(queue, matches, limit)
+        deliveryLimitedByMemory |= !filters.scanForMoreMatches(queue, matches, limit)
                 || (matches.scanEndOffset() >= limit && limit < queue.endOffset);
     }
 
@@ -474,12 +481,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @param hashes the message group hash of each message, starting at offset {@code first}; 0 for a message without a
      *     group
      */
-    void onGroupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
+    void onMessageGroupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
         QueueDeliveryState queue = leases.queue(queueId);
         FifoDeliveryScheduler groups = queue.fifoScheduler.orElseThrow();
         leases.dropBelow(queueId, minOffset);
         groups.onScanned(first, hashes);
-        checkQueue(queue);
+        onQueueMayHaveMessages(queue);
     }
 
     private static boolean isUndelivered(QueueDeliveryState queue, long offset) {
@@ -487,7 +494,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Receives the matching offsets that a filter scan has found below {@code end}. */
-    void onScanned(int queueId, FilterMatchOffsets matches, long end, List<Long> wanted) {
+    void onFilterScanCompleted(int queueId, FilterMatchOffsets matches, long end, List<Long> wanted) {
         matches.onScanned(end, wanted);
         applyFilters(leases.queue(queueId));
     }
@@ -509,27 +516,28 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 freeMemory(queue, matches);
             }
         });
-        checkQueue(queue);
+        onQueueMayHaveMessages(queue);
     }
 
     /** Sets aside FIFO messages that match no connected consumer, so that they do not block their message group. */
     private static void deferUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
         if (queue.fifoScheduler.isPresent()) {
-            if (!queue.onlineFilterMatches.containsAll(matches.online())) {
-                queue.restoreDeferred();
+            if (!queue.onlineFilterMatches.containsAll(matches.onlineConsumerMatches())) {
+                queue.makeUnmatchedMessagesDeliverable();
             }
-            queue.onlineFilterMatches = matches.online();
-            queue.deferredEndOffset = Math.max(queue.deferredEndOffset, matches.onlineScannedUpTo());
+            queue.onlineFilterMatches = matches.onlineConsumerMatches();
+            queue.onlineFiltersTestedUpToOffset =
+                    Math.max(queue.onlineFiltersTestedUpToOffset, matches.onlineFiltersScanEndOffset());
         }
     }
 
     private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches queueMatches) {
         long decided = queueMatches.scannedUpTo();
-        if (decided > queue.filteredUpTo) {
-            long from = Math.max(queue.filteredUpTo, queue.progress.baseOffset());
+        if (decided > queue.unmatchedSkippedUpToOffset) {
+            long from = Math.max(queue.unmatchedSkippedUpToOffset, queue.progress.baseOffset());
             skipUnmatched(queue, queueMatches, from, decided);
-            queue.filteredUpTo = decided;
-            queueMatches.offline().forEach(matches -> matches.removeBelow(decided));
+            queue.unmatchedSkippedUpToOffset = decided;
+            queueMatches.offlineConsumerMatches().forEach(matches -> matches.removeBelow(decided));
         }
     }
 
@@ -550,12 +558,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * memory for out-of-order acknowledgements is exhausted.
      */
     private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
-        long before = Math.min(queue.endOffset - config.offsetSpanMax(), matches.onlineScannedUpTo());
+        long before =
+                Math.min(queue.endOffset - config.offsetsBeyondFirstUnackedMax(), matches.onlineFiltersScanEndOffset());
         long base = queue.progress.baseOffset();
-        if (leases.isAckMemoryFull() && base < before && !matches.offline().isEmpty()) {
-            skipUnmatched(queue, matches.withoutOffline(), base, before);
+        if (leases.isAckTrackingMemoryFull()
+                && base < before
+                && !matches.offlineConsumerMatches().isEmpty()) {
+            skipUnmatched(queue, matches.withoutOfflineConsumers(), base, before);
             if (queue.progress.baseOffset() > base) {
-                environment.onEvicted(queue.key.queueId(), before);
+                environment.onOfflineConsumerBacklogEvicted(queue.key.queueId(), before);
             }
         }
     }
@@ -568,7 +579,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             long offset = delivery.offset;
             if (queue.redeliverable.containsKey(offset)) {
                 leases.removeMessage(delivery);
-                environment.onDropped(queue.key.queueId(), offset);
+                environment.onUnmatchedRedeliverySkipped(queue.key.queueId(), offset);
             } else {
                 skipRange(queue, first, offset);
                 first = offset + 1;
@@ -590,7 +601,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 request.visibleAtMillis,
                 request.nonce,
                 request.clientId,
-                request.attemptKey,
+                request.receiveAttemptKey,
                 request.kind,
                 "");
         batch.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
@@ -598,13 +609,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     private void start(QueueDeliveryState queue, IntToLongFunction startOf) {
-        if (!queue.progress.opened()) {
+        if (!queue.progress.hasStartOffset()) {
             leases.applyAndRecord(queue, new ProgressChange.Opened(startOf.applyAsLong(queue.key.queueId())));
         }
     }
 
     @Override
-    public void checkQueue(QueueDeliveryState queue) {
+    public void onQueueMayHaveMessages(QueueDeliveryState queue) {
         if (!queue.inReadyQueues && queue.hasMessages()) {
             queue.inReadyQueues = true;
             readyQueues.addLast(queue);
@@ -620,7 +631,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void resumeFilterScan(QueueDeliveryState queue) {
         long base = queue.progress.baseOffset();
         if (filters.hasFilters()
-                && base >= queue.filteredUpTo
+                && base >= queue.unmatchedSkippedUpToOffset
                 && base < queue.endOffset
                 && base != queue.lastFilterScanOffset) {
             queue.lastFilterScanOffset = base;
@@ -634,8 +645,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * first unacknowledged message.
      */
     private long deliverableEndOffset(QueueDeliveryState queue) {
-        return leases.isAckMemoryFull()
-                ? Math.min(queue.endOffset, queue.progress.baseOffset() + config.offsetSpanMax())
+        return leases.isAckTrackingMemoryFull()
+                ? Math.min(queue.endOffset, queue.progress.baseOffset() + config.offsetsBeyondFirstUnackedMax())
                 : queue.endOffset;
     }
 }

@@ -25,15 +25,15 @@ final class SubscriptionFilters {
     /**
      * The message filters that are in effect for one consumer group in one topic.
      *
-     * @param online the filters of live clients
-     * @param offline the filters that no client uses any more, but that stay in effect for a while in case their clients
+     * @param onlineConsumerFilters the filters of live clients
+     * @param offlineConsumerFilters the filters that no client uses any more, but that stay in effect for a while in case their clients
      *     return
      */
-    record ActiveFilters(Set<MessageFilter> online, Set<MessageFilter> offline) {
+    record ActiveFilters(Set<MessageFilter> onlineConsumerFilters, Set<MessageFilter> offlineConsumerFilters) {
 
         ActiveFilters {
-            online = orderedCopy(online);
-            offline = orderedCopy(offline);
+            onlineConsumerFilters = orderedCopy(onlineConsumerFilters);
+            offlineConsumerFilters = orderedCopy(offlineConsumerFilters);
         }
 
         /** Returns an unmodifiable copy. Avoids {@link Set#copyOf}, whose order differs between JVM runs. */
@@ -58,55 +58,56 @@ final class SubscriptionFilters {
 
         void onUnfilteredSubscription();
 
-        /** Scans on up to {@code limit}. Reports asynchronously to {@link SubscriptionDispatcher#onScanned}. */
+        /** Scans on up to {@code limit}. Reports asynchronously to {@link SubscriptionDispatcher#onFilterScanCompleted}. */
         void scan(int queueId, FilterMatchOffsets matches, long limit);
 
-        /** Reports the range's message groups asynchronously to {@link SubscriptionDispatcher#onGroupsScanned}. */
+        /** Reports the range's message groups asynchronously to {@link SubscriptionDispatcher#onMessageGroupsScanned}. */
         void scanMessageGroups(int queueId, long from, long limit);
 
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
-        void onDropped(int queueId, long offset);
+        void onUnmatchedRedeliverySkipped(int queueId, long offset);
 
         /** Reports that messages below the offset, kept for departed consumers, were skipped for lack of memory. */
-        void onEvicted(int queueId, long before);
+        void onOfflineConsumerBacklogEvicted(int queueId, long before);
     }
 
     /**
      * For one queue, the offsets that match each of a consumer group's message filters.
      *
-     * @param online one entry for each filter of a connected consumer; never empty
-     * @param offline one entry for each filter that is still in effect although its consumers have left
+     * @param onlineConsumerMatches one entry for each filter of a connected consumer; never empty
+     * @param offlineConsumerMatches one entry for each filter that is still in effect although its consumers have left
      */
-    record QueueMatches(List<FilterMatchOffsets> online, List<FilterMatchOffsets> offline) {
+    record QueueMatches(
+            List<FilterMatchOffsets> onlineConsumerMatches, List<FilterMatchOffsets> offlineConsumerMatches) {
 
         /** Returns the offset up to which the queue has been scanned for all filters of connected consumers. */
-        long onlineScannedUpTo() {
-            return scannedUpTo(online);
+        long onlineFiltersScanEndOffset() {
+            return scannedUpTo(onlineConsumerMatches);
         }
 
         /** Returns the offset up to which all filters are scanned, including those of departed consumers. */
         long scannedUpTo() {
-            return Math.min(scannedUpTo(online), scannedUpTo(offline));
+            return Math.min(scannedUpTo(onlineConsumerMatches), scannedUpTo(offlineConsumerMatches));
         }
 
         /** Returns whether some connected consumer has no message filter, in which case no message may be skipped. */
         boolean acceptsAll() {
-            return online.stream().anyMatch(matches -> matches.filter.matchesAll());
+            return onlineConsumerMatches.stream().anyMatch(matches -> matches.filter.matchesAll());
         }
 
         long nextMatch(long from, long limit) {
             long wanted = limit;
-            for (FilterMatchOffsets matches : online) {
+            for (FilterMatchOffsets matches : onlineConsumerMatches) {
                 wanted = matches.nextMatch(from, wanted);
             }
-            for (FilterMatchOffsets matches : offline) {
+            for (FilterMatchOffsets matches : offlineConsumerMatches) {
                 wanted = matches.nextMatch(from, wanted);
             }
             return wanted;
         }
 
-        QueueMatches withoutOffline() {
-            return new QueueMatches(online, List.of());
+        QueueMatches withoutOfflineConsumers() {
+            return new QueueMatches(onlineConsumerMatches, List.of());
         }
 
         private static long scannedUpTo(List<FilterMatchOffsets> all) {
@@ -125,18 +126,18 @@ final class SubscriptionFilters {
     /** The filter of each client's latest receive request. */
     private final Map<String, MessageFilter> filterByClient = new HashMap<>();
 
-    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> onlineMatches = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> onlineConsumerMatchesByQueue = new HashMap<>();
     /**
      * For each queue ID, the matching offsets of the filters that no connected consumer uses any more. These offsets
      * are needed only to decide which messages to skip, and are then discarded. If such a consumer returns, the queue
      * is searched again.
      */
-    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> offlineMatches = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> offlineConsumerMatchesByQueue = new HashMap<>();
 
     private ActiveFilters evaluatedFilters = new ActiveFilters(Set.of(), Set.of());
     private int filteringClientCount;
     /** Incremented whenever the set of filters changes, so that each queue's backlog is checked again. */
-    private int generation = 1;
+    private int filterSetVersion = 1;
 
     SubscriptionFilters(FilterEnvironment environment, MemoryCharge memory) {
         this.environment = environment;
@@ -168,7 +169,7 @@ final class SubscriptionFilters {
 
     /** Returns the offsets in the queue that are known so far to match the filter. */
     FilterMatchOffsets matchesOf(QueueDeliveryState queue, MessageFilter filter) {
-        return matchesOf(onlineMatches, queue, filter);
+        return matchesOf(onlineConsumerMatchesByQueue, queue, filter);
     }
 
     private FilterMatchOffsets matchesOf(
@@ -187,7 +188,7 @@ final class SubscriptionFilters {
      *
      * @return false if there is no memory to store more matches
      */
-    boolean scanMore(QueueDeliveryState queue, FilterMatchOffsets matches, long limit) {
+    boolean scanForMoreMatches(QueueDeliveryState queue, FilterMatchOffsets matches, long limit) {
         if (matches.scanning || matches.scanEndOffset() >= limit) {
             return true;
         }
@@ -211,41 +212,45 @@ final class SubscriptionFilters {
     Optional<QueueMatches> matches(QueueDeliveryState queue, long limit) {
         ActiveFilters audience = environment
                 .activeFilters(filterByClient.values())
-                .filter(known -> !known.online.isEmpty())
+                .filter(known -> !known.onlineConsumerFilters.isEmpty())
                 .orElse(null);
         if (audience == null) {
             return Optional.empty();
         }
         if (!audience.equals(evaluatedFilters)) {
             evaluatedFilters = audience;
-            onlineMatches.values().forEach(known -> retainOnly(known, evaluatedFilters.online));
-            offlineMatches.values().forEach(known -> retainOnly(known, Set.of()));
-            generation++;
+            onlineConsumerMatchesByQueue
+                    .values()
+                    .forEach(known -> retainOnly(known, evaluatedFilters.onlineConsumerFilters));
+            offlineConsumerMatchesByQueue.values().forEach(known -> retainOnly(known, Set.of()));
+            filterSetVersion++;
         }
-        if (queue.generation != generation) {
-            queue.generation = generation;
-            queue.filteredUpTo = 0;
+        if (queue.filterSetVersion != filterSetVersion) {
+            queue.filterSetVersion = filterSetVersion;
+            queue.unmatchedSkippedUpToOffset = 0;
         }
         QueueMatches matches = new QueueMatches(
-                audience.online.stream().map(filter -> matchesOf(queue, filter)).toList(),
-                audience.offline.stream()
-                        .map(filter -> matchesOf(offlineMatches, queue, filter))
+                audience.onlineConsumerFilters.stream()
+                        .map(filter -> matchesOf(queue, filter))
+                        .toList(),
+                audience.offlineConsumerFilters.stream()
+                        .map(filter -> matchesOf(offlineConsumerMatchesByQueue, queue, filter))
                         .toList());
-        if (audience.online.stream().anyMatch(MessageFilter::matchesAll)) {
+        if (audience.onlineConsumerFilters.stream().anyMatch(MessageFilter::matchesAll)) {
             return Optional.of(matches);
         }
-        long furthest = matches.online.stream()
+        long furthest = matches.onlineConsumerMatches.stream()
                 .mapToLong(FilterMatchOffsets::scanEndOffset)
                 .max()
                 .orElse(0);
-        matches.online.stream()
+        matches.onlineConsumerMatches.stream()
                 .filter(ahead -> ahead.scanEndOffset() < furthest
                         && (queue.fifoScheduler.isPresent()
                                 || ahead.nextUndelivered().isEmpty()))
-                .forEach(ahead -> scanMore(queue, ahead, limit));
-        matches.offline.stream()
+                .forEach(ahead -> scanForMoreMatches(queue, ahead, limit));
+        matches.offlineConsumerMatches.stream()
                 .filter(ahead -> ahead.scanEndOffset() < furthest)
-                .forEach(ahead -> scanMore(queue, ahead, limit));
+                .forEach(ahead -> scanForMoreMatches(queue, ahead, limit));
         return Optional.of(matches);
     }
 

@@ -13,11 +13,11 @@ final class SubscriptionTermState {
     /** Any thread may read its status, whereas the other fields are used only on the event loop. */
     final FailingConsumerBackoff backoff;
 
-    /** Holds {@link PushLeaseAdjuster#deliveryNanos} while the lease table is rebuilt; otherwise empty. */
-    final Map<Long, Long> deliveryNanos = new HashMap<>();
+    /** Holds {@link PushLeaseAdjuster#deliveryTimesByLeaseNonce} while the lease table is rebuilt; otherwise empty. */
+    final Map<Long, Long> deliveryTimesByLeaseNonce = new HashMap<>();
 
     /** Whether the expiry times of inherited leases were adjusted, which must happen only once per term. */
-    boolean leasesAdjusted;
+    boolean inheritedLeaseExpiriesAdjusted;
 
     SubscriptionTermState(FailingConsumerBackoff backoff) {
         this.backoff = backoff;

@@ -28,13 +28,13 @@ final class UnackedMessage {
     boolean maybeUndelivered;
 
     /** The time, on the monotonic clock, when this message's lease was granted or last changed. */
-    long leasedNanos;
+    long leasedAtNanos;
 
     /** How many times the consumer has retried the receive request that delivered this message. */
-    int resends;
+    int resendCount;
 
     /** Failures that were not the message's fault, such as a lost response. They do not count as attempts. */
-    int excusedFailures;
+    int failuresNotCountedAsAttempts;
 
     UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {
         this.queue = queue;

@@ -49,7 +49,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
     private final FeatureLevel features;
     private final AtomicAckClaimer ackClaimer;
     private final InstantSource clock;
-    private final AtomicInteger roundRobin = new AtomicInteger();
+    private final AtomicInteger roundRobinCounter = new AtomicInteger();
 
     public AtomicSendPublisher(
             CommandProposer proposer,
@@ -158,7 +158,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
         }
 
         private void chooseQueues() {
-            int any = roundRobin.getAndIncrement();
+            int any = roundRobinCounter.getAndIncrement();
             for (IncomingMessage message : messages) {
                 TopicView topic = Objects.requireNonNull(topics.get(message.topicName));
                 Optional<BrokerError> misplaced = MessageValidator.typeMismatch(message.isOrdered(), topic);
@@ -168,7 +168,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 }
                 message.topicId = topic.topicId();
                 if (message.isOrdered()) {
-                    message.queueId = topic.queueOfMessageGroup(message.groupHash);
+                    message.queueId = topic.queueOfMessageGroup(message.messageGroupHash);
                 } else if (!topic.hasQueue(message.queueId)) {
                     message.queueId = Integer.remainderUnsigned(any, topic.queueCount());
                 }

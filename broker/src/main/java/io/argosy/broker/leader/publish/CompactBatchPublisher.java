@@ -45,7 +45,7 @@ public record CompactBatchPublisher(
         CommandProposer proposer,
         PublishTopicResolver topics,
         FeatureLevel features,
-        DelayedMessageAdmission delays,
+        DelayedMessageAdmission delayedMessageAdmission,
         InstantSource clock)
         implements BatchPublisher {
 
@@ -148,7 +148,7 @@ public record CompactBatchPublisher(
             if (sizeBytes + partBytes > COMBINED_ENTRY_BYTES_MAX) {
                 flush();
             }
-            CompactBatch.stampHeader(
+            CompactBatch.writeTimestampAndTopicId(
                     bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
             batches.add(CompactBatch.of(payload));
             completions.add(completion);
@@ -209,11 +209,11 @@ public record CompactBatchPublisher(
                     "the batch has " + payload.remaining() + " bytes, at most " + REQUEST_BYTES_MAX + " are allowed");
         }
         CompactBatch batch = valid.batch();
-        if (batch.hasMessageGroups() && CompactBatchExpander.bytesMax(batch) > EXPANDED_BYTES_MAX) {
+        if (batch.hasMessageGroups() && CompactBatchExpander.expandedBytesMax(batch) > EXPANDED_BYTES_MAX) {
             return error(
                     ErrorCode.PAYLOAD_TOO_LARGE,
-                    "as single messages the batch may take " + CompactBatchExpander.bytesMax(batch) + " bytes, at most "
-                            + EXPANDED_BYTES_MAX + " are allowed with message groups");
+                    "as single messages the batch may take " + CompactBatchExpander.expandedBytesMax(batch)
+                            + " bytes, at most " + EXPANDED_BYTES_MAX + " are allowed with message groups");
         }
         if (batch.hasDelayedOrHalfMessages()
                 && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
@@ -265,7 +265,7 @@ public record CompactBatchPublisher(
                         "attributes of message " + cursor.ordinal() + ": " + scan.problem());
             }
             if (batch.hasMessageGroups()
-                    ? scan.groupHash() == 0
+                    ? scan.messageGroupHash() == 0
                     : scan.messageGroup().isPresent()) {
                 return error(
                         ErrorCode.MESSAGE_CORRUPTED,
@@ -287,8 +287,9 @@ public record CompactBatchPublisher(
                 .mapToLong(batch::dueMillis)
                 .max()
                 .orElseThrow();
-        return delays.admissionError(PendingReleaseCondition.ofCode(last), clock.millis())
-                .or(() -> delays.checkBudget(topic));
+        return delayedMessageAdmission
+                .admissionError(PendingReleaseCondition.ofCode(last), clock.millis())
+                .or(() -> delayedMessageAdmission.checkBudget(topic));
     }
 
     private void propose(
@@ -298,12 +299,15 @@ public record CompactBatchPublisher(
             int batchAt,
             ByteBuffer payload,
             Completion<Long> completion) {
-        CompactBatch.stampHeader(bytes, batchAt, clock.millis(), topic.topicId());
+        CompactBatch.writeTimestampAndTopicId(bytes, batchAt, clock.millis(), topic.topicId());
         CompactBatch batch = CompactBatch.of(payload);
         Consumer<Outcome<PublishOutcome>> respond = outcome -> outcome.then(stored -> toOffsetOutcome(topic, stored))
                 .then(first -> new Outcome.Done<>(
                         batch.hasDelayedOrHalfMessages()
-                                ? delays.pendingTable().tickets().toClientTicket(first)
+                                ? delayedMessageAdmission
+                                        .pendingTable()
+                                        .ticketNumbering()
+                                        .toClientTicket(first)
                                 : first))
                 .complete(completion);
         proposer.propose(

@@ -22,7 +22,7 @@ final class IncomingMessage {
     final int idPosition;
     final int idLength;
     final int tagHash;
-    final int groupHash;
+    final int messageGroupHash;
 
     /** The ID of the message's topic. It is set only for an atomic send, whose messages can go to several topics. */
     int topicId;
@@ -38,7 +38,7 @@ final class IncomingMessage {
     long offset;
 
     /** The topic ID, which is embedded in the message ID returned to remoting producers. */
-    int topicNumber;
+    int topicNumberForOffsetMessageId;
 
     /** Present only for a delayed message. */
     Optional<String> recallHandle = Optional.empty();
@@ -60,7 +60,7 @@ final class IncomingMessage {
         idPosition = Math.max(scan.messageIdPosition(), 0);
         idLength = scan.messageIdLength();
         tagHash = scan.tagHash();
-        groupHash = scan.groupHash();
+        messageGroupHash = scan.messageGroupHash();
         queueId = scan.queueId();
         condition = releaseCondition(scan);
         error = MessageValidator.validate(scan, remoting);
@@ -81,12 +81,18 @@ final class IncomingMessage {
     }
 
     boolean isOrdered() {
-        return groupHash != 0;
+        return messageGroupHash != 0;
     }
 
     MessageResult result() {
         return new MessageResult(
-                bytes.slice(idPosition, idLength), error, queueId, offset, topicNumber, transactionId, recallHandle);
+                bytes.slice(idPosition, idLength),
+                error,
+                queueId,
+                offset,
+                topicNumberForOffsetMessageId,
+                transactionId,
+                recallHandle);
     }
 
     String id() {

@@ -49,16 +49,16 @@ public final class MessagePublisher implements Publisher {
 
     private final SendBatcher batcher;
     private final PublishTopicResolver topics;
-    private final DelayedMessageAdmission delays;
+    private final DelayedMessageAdmission delayedMessageAdmission;
     private final InstantSource clock;
-    private final AtomicInteger roundRobin = new AtomicInteger();
+    private final AtomicInteger roundRobinCounter = new AtomicInteger();
 
     public MessagePublisher(
             CommandProposer proposer,
             PublishTopicResolver topics,
-            DelayedMessageAdmission delays,
+            DelayedMessageAdmission delayedMessageAdmission,
             InstantSource clock) {
-        this.delays = delays;
+        this.delayedMessageAdmission = delayedMessageAdmission;
         this.batcher = new SendBatcher(proposer, topics.gate(), clock);
         this.topics = topics;
         this.clock = clock;
@@ -168,21 +168,25 @@ public final class MessagePublisher implements Publisher {
 
         /** Returns the type for an auto-created topic: ordered messages need a FIFO topic. */
         private TopicType typeOfNewTopic() {
-            return delays.supportsFifo() && messages.stream().anyMatch(IncomingMessage::isOrdered)
+            return delayedMessageAdmission.supportsFifo() && messages.stream().anyMatch(IncomingMessage::isOrdered)
                     ? TopicType.FIFO
                     : TopicType.NORMAL;
         }
 
         private void publishTo(TopicView topic) {
             long now = clock.millis();
-            fifoQueueCount = topic.isFifo() && delays.supportsFifoBatches() ? topic.effectiveFifoQueueCount() : 0;
+            fifoQueueCount = topic.isFifo() && delayedMessageAdmission.supportsFifoBatches()
+                    ? topic.effectiveFifoQueueCount()
+                    : 0;
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
-                    message.condition = message.condition.filter(condition -> delays.isDelayed(condition, now));
+                    message.condition =
+                            message.condition.filter(condition -> delayedMessageAdmission.isDelayed(condition, now));
                     message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
                             .or(() -> checkQueueExists(message, topic))
-                            .or(() -> message.condition.flatMap(condition ->
-                                    delays.admissionError(condition, now).or(() -> delays.checkBudget(topic))));
+                            .or(() -> message.condition.flatMap(condition -> delayedMessageAdmission
+                                    .admissionError(condition, now)
+                                    .or(() -> delayedMessageAdmission.checkBudget(topic))));
                 }
             }
             if (allRejected()) {
@@ -193,7 +197,10 @@ public final class MessagePublisher implements Publisher {
             List<QueueBatch> parts = splitIntoBatches();
             outstandingCount.set(parts.size());
             Producer producer = new Producer(
-                    client(), delays.supportsUserNames() ? context.identity().user() : "");
+                    client(),
+                    delayedMessageAdmission.supportsUserNames()
+                            ? context.identity().user()
+                            : "");
             for (QueueBatch part : parts) {
                 propose(topic, part, producer, now);
             }
@@ -217,9 +224,13 @@ public final class MessagePublisher implements Publisher {
         private String client() {
             if (senderId != 0) {
                 // A remoting producer's client ID differs from replica to replica, so use its sender ID.
-                return (delays.supportsUserNames() ? context.identity().user() : "") + '#' + senderId;
+                return (delayedMessageAdmission.supportsUserNames()
+                                ? context.identity().user()
+                                : "")
+                        + '#'
+                        + senderId;
             }
-            return delays.supportsUserNames() ? context.uniqueClientKey() : context.clientId();
+            return delayedMessageAdmission.supportsUserNames() ? context.uniqueClientKey() : context.clientId();
         }
 
         /** Assigns a queue to each message, using the producer's choice if it is valid. */
@@ -230,7 +241,7 @@ public final class MessagePublisher implements Publisher {
                     // For an ordered message, ignore the producer's queue choice and derive the queue from the ordering
                     // key. Client libraries use different hash functions, so they would send the same key to different
                     // queues.
-                    message.queueId = topic.queueOfMessageGroup(message.groupHash);
+                    message.queueId = topic.queueOfMessageGroup(message.messageGroupHash);
                     continue;
                 }
                 int wanted = message.queueId == ProtoMessageValidator.ABSENT ? 0 : message.queueId;
@@ -244,7 +255,7 @@ public final class MessagePublisher implements Publisher {
                     continue;
                 }
                 if (fallback < 0) {
-                    fallback = Integer.remainderUnsigned(roundRobin.getAndIncrement(), topic.queueCount());
+                    fallback = Integer.remainderUnsigned(roundRobinCounter.getAndIncrement(), topic.queueCount());
                 }
                 message.queueId = fallback;
             }
@@ -307,21 +318,27 @@ public final class MessagePublisher implements Publisher {
                 if (message.condition.isEmpty()) {
                     message.offset = outcome.offset(first + i);
                     if (senderId != 0) {
-                        message.topicNumber = OffsetIdTopicNumbers.number(delays.brokerGroup(), topic.topicId());
+                        message.topicNumberForOffsetMessageId = OffsetIdTopicNumbers.toTopicNumber(
+                                delayedMessageAdmission.brokerGroup(), topic.topicId());
                     }
                 } else {
-                    setPendingResult(message, message.condition.get(), topic, outcome.offset(first + i));
+                    setResultOfPendingMessage(message, message.condition.get(), topic, outcome.offset(first + i));
                 }
             }
         }
 
         /** Gives a stored transactional message its transaction ID, and a delayed message its recall handle. */
-        private void setPendingResult(
+        private void setResultOfPendingMessage(
                 IncomingMessage message, PendingReleaseCondition condition, TopicView topic, long ticket) {
-            long clientTicket = delays.pendingTable().tickets().toClientTicket(ticket);
-            Optional<String> name = Optional.of(
-                    new RecallHandle(delays.brokerGroup(), topic.topicId(), condition, clientTicket, message.id())
-                            .encode());
+            long clientTicket =
+                    delayedMessageAdmission.pendingTable().ticketNumbering().toClientTicket(ticket);
+            Optional<String> name = Optional.of(new RecallHandle(
+                            delayedMessageAdmission.brokerGroup(),
+                            topic.topicId(),
+                            condition,
+                            clientTicket,
+                            message.id())
+                    .encode());
             if (condition instanceof PendingReleaseCondition.Commit) {
                 message.transactionId = name;
             } else {
@@ -415,7 +432,7 @@ public final class MessagePublisher implements Publisher {
         long batchingKey() {
             return messages.get(0)
                     .condition
-                    .map(condition -> condition.code() / PendingMessageTable.DUE_SPAN_MILLIS)
+                    .map(condition -> condition.code() / PendingMessageTable.DUE_TIME_SPREAD_LIMIT_MILLIS)
                     .orElse(-1L);
         }
     }

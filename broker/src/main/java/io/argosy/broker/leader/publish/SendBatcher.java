@@ -87,7 +87,7 @@ final class SendBatcher {
 
     // This object's lock guards the following fields and their contents.
     /** The per-client, per-queue buffers (lanes) that have waiting sends or a log entry in flight. */
-    private final Map<BatchQueueKey, BatchQueue> lanes = new HashMap<>();
+    private final Map<BatchQueueKey, BatchQueue> batchQueues = new HashMap<>();
 
     private long bufferedBytes;
 
@@ -104,7 +104,7 @@ final class SendBatcher {
     void add(BatchQueueKey key, Producer producer, RequestPart part, long nowMillis) {
         BatchQueue lane;
         synchronized (this) {
-            lane = lanes.computeIfAbsent(key, BatchQueue::new);
+            lane = batchQueues.computeIfAbsent(key, BatchQueue::new);
             PendingEntry last = lane.queuedEntries.peekLast();
             if (last == null
                     || !last.producer.equals(producer)
@@ -139,7 +139,7 @@ final class SendBatcher {
             PendingEntry first = queuedEntries.peek();
             if (first == null) {
                 if (inFlight == 0) {
-                    lanes.remove(key, this);
+                    batchQueues.remove(key, this);
                 }
                 return Optional.empty();
             }

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
  */
 final class CreationQuotaCounter {
 
-    /** @param countedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount} */
-    private record Reservation(long countedAmount, long requestedAmount, long reservedAtNanos) {}
+    /** @param alreadyCountedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount} */
+    private record Reservation(long alreadyCountedAmount, long requestedAmount, long reservedAtNanos) {}
 
     /** The minimum interval between recounts. Scanning all topics and groups on each rejection costs too much. */
     static final long RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -29,7 +29,7 @@ final class CreationQuotaCounter {
     private final Map<String, Reservation> reservations = new ConcurrentHashMap<>();
 
     /** Whether a resource was deleted since the last recount. */
-    private volatile boolean outdated;
+    private volatile boolean needsRecount;
 
     private long existingCount;
     private OptionalLong lastRecountNanos = OptionalLong.empty();
@@ -51,26 +51,27 @@ final class CreationQuotaCounter {
      */
     synchronized boolean reserve(
             String name, long current, long requested, long limit, Supplier<Map<String, Long>> listing, long nowNanos) {
-        if (outdated || lastRecountNanos.isEmpty() || nowNanos - lastRecountNanos.getAsLong() >= RECOUNT_NANOS) {
+        if (needsRecount || lastRecountNanos.isEmpty() || nowNanos - lastRecountNanos.getAsLong() >= RECOUNT_NANOS) {
             recount(listing, nowNanos);
         }
         Reservation before = reservations.getOrDefault(name, new Reservation(current, current, nowNanos));
         long used = existingCount
                 + reservations.values().stream()
-                        .mapToLong(reservation -> reservation.requestedAmount - reservation.countedAmount)
+                        .mapToLong(reservation -> reservation.requestedAmount - reservation.alreadyCountedAmount)
                         .sum();
         if (requested > before.requestedAmount && used + requested - before.requestedAmount > limit) {
             return false;
         }
         reservations.put(
-                name, new Reservation(before.countedAmount, Math.max(requested, before.requestedAmount), nowNanos));
+                name,
+                new Reservation(before.alreadyCountedAmount, Math.max(requested, before.requestedAmount), nowNanos));
         return true;
     }
 
     /** Stops counting a deleted resource. Does not block. */
     void release(String name) {
         reservations.remove(name);
-        outdated = true;
+        needsRecount = true;
     }
 
     /** Recounts now, and returns the amounts by name, including the reserved ones. */
@@ -81,14 +82,14 @@ final class CreationQuotaCounter {
     }
 
     private Map<String, Long> recount(Supplier<Map<String, Long>> listing, long nowNanos) {
-        outdated = false;
+        needsRecount = false;
         Map<String, Long> amounts = listing.get();
         existingCount = amounts.values().stream().mapToLong(Long::longValue).sum();
         reservations.replaceAll((each, old) ->
                 new Reservation(amounts.getOrDefault(each, 0L), old.requestedAmount, old.reservedAtNanos));
         reservations
                 .values()
-                .removeIf(reservation -> reservation.countedAmount >= reservation.requestedAmount
+                .removeIf(reservation -> reservation.alreadyCountedAmount >= reservation.requestedAmount
                         || nowNanos - reservation.reservedAtNanos >= RESERVATION_NANOS);
         lastRecountNanos = OptionalLong.of(nowNanos);
         return amounts;

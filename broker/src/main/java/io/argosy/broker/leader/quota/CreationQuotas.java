@@ -45,13 +45,13 @@ public record CreationQuotas(
     }
 
     @Override
-    public BrokerError denial(Caller caller, AccessPermission missing) {
-        return authorizer.denial(caller, missing);
+    public BrokerError permissionDeniedError(Caller caller, AccessPermission missing) {
+        return authorizer.permissionDeniedError(caller, missing);
     }
 
     @Override
     public Optional<BrokerError> reserveQuota(Supplier<AuthenticationResult> identity, Resource resource, String name) {
-        Optional<UserQuota> own = quotas.of(identity);
+        Optional<UserQuota> own = quotas.quotaOf(identity);
         if (own.isEmpty()) {
             return Optional.empty();
         }
@@ -98,11 +98,11 @@ public record CreationQuotas(
     /** Returns the limit that is enforced for the user; 0 if there is none. */
     long limit(Supplier<AuthenticationResult> identity, Quota quota) {
         AccessTable table = authorizer.table();
-        if (table.isAccessControlOff() || table.isLogOnly()) {
+        if (table.isAccessControlOff() || table.isAuthorizationLogOnly()) {
             return 0;
         }
         String user = identity.get().user();
-        long configured = quotas.of(identity).map(own -> own.limit(quota)).orElse(0L);
+        long configured = quotas.quotaOf(identity).map(own -> own.limit(quota)).orElse(0L);
         boolean hasDefault =
                 quota == Quota.QUEUES && table.isActive(user) && !table.allows(user, AccessPermission.MANAGE_CLUSTER);
         return configured == 0 && hasDefault ? QUEUES_DEFAULT : configured;
@@ -115,7 +115,7 @@ public record CreationQuotas(
             return quotas.queueCounterOf(user).usageByName(() -> queuesOf(user), nanoClock.getAsLong());
         }
         Resource resource = quota == Quota.TOPICS ? Resource.TOPIC : Resource.GROUP;
-        return quotas.of(() -> identity)
+        return quotas.quotaOf(() -> identity)
                 .map(own -> own.creationCounter(quota))
                 .orElseGet(CreationQuotaCounter::new)
                 .usageByName(
@@ -143,12 +143,12 @@ public record CreationQuotas(
     private boolean mayCreate(String user, AccessPermission manage) {
         Action use = manage.resource() == Resource.TOPIC ? Action.PUBLISH : Action.SUBSCRIBE;
         return authorizer.table().allows(user, manage)
-                || authorizer.table().allows(user, AccessPermission.to(use, manage.resource(), manage.name()));
+                || authorizer.table().allows(user, AccessPermission.forAction(use, manage.resource(), manage.name()));
     }
 
     /** As in permission checks, a retry or dead-letter topic counts as its consumer group. */
     private static AccessPermission quotaResource(Resource resource, String name) {
-        return AccessPermission.to(Action.MANAGE, resource, name);
+        return AccessPermission.forAction(Action.MANAGE, resource, name);
     }
 
     /** An invalid name does not count as new, because validation rejects it later with a specific error. */

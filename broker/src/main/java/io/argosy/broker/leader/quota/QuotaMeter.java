@@ -6,7 +6,7 @@ import io.argosy.wire.access.Quota;
 @FunctionalInterface
 public interface QuotaMeter {
 
-    Counts of(String user, Quota quota);
+    Counts countsFor(String user, Quota quota);
 
     /** The actions that increment the counters of throttled and rejected requests. */
     record Counts(Runnable onThrottled, Runnable onRejected) {}

@@ -17,20 +17,20 @@ final class QuotaTokenBucket {
     private final double tokensPerNano;
 
     /** When all tokens taken so far will have been refilled. New requests must wait until then. */
-    private long debtEndNanos;
+    private long tokensRefilledAtNanos;
 
     QuotaTokenBucket(long perSecond, long nowNanos) {
         this.tokensPerNano = perSecond / (double) TimeUnit.SECONDS.toNanos(1);
-        this.debtEndNanos = nowNanos - BURST_NANOS;
+        this.tokensRefilledAtNanos = nowNanos - BURST_NANOS;
     }
 
     /** Returns how long the next request must wait; 0 if it may proceed now. */
     synchronized long waitNanos(long nowNanos) {
-        return Math.max(0, debtEndNanos - nowNanos);
+        return Math.max(0, tokensRefilledAtNanos - nowNanos);
     }
 
     synchronized void take(long amount, long nowNanos) {
-        long owedNanos = Math.max(-BURST_NANOS, debtEndNanos - nowNanos) + (long) (amount / tokensPerNano);
-        debtEndNanos = nowNanos + Math.min(DEBT_MAX_NANOS, owedNanos);
+        long owedNanos = Math.max(-BURST_NANOS, tokensRefilledAtNanos - nowNanos) + (long) (amount / tokensPerNano);
+        tokensRefilledAtNanos = nowNanos + Math.min(DEBT_MAX_NANOS, owedNanos);
     }
 }

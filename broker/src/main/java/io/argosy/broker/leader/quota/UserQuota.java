@@ -37,7 +37,7 @@ public final class UserQuota {
         this.user = user;
         this.limits = Map.copyOf(limits);
         limits.forEach((quota, limit) -> {
-            counts.put(quota, meter.of(user, quota));
+            counts.put(quota, meter.countsFor(user, quota));
             if (quota.isRate()) {
                 buckets.put(quota, new QuotaTokenBucket(limit, nowNanos));
             }

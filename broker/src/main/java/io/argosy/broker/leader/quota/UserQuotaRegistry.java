@@ -38,7 +38,7 @@ public final class UserQuotaRegistry {
     private Map<String, UserQuota> quotasByUser = Map.of();
 
     /** The quotas that are currently enforced; empty while access control is off. */
-    private volatile Map<String, UserQuota> users = Map.of();
+    private volatile Map<String, UserQuota> enforcedQuotasByUser = Map.of();
 
     /** By user. They are not part of a {@link UserQuota}, because users without quotas have a default limit on queues. */
     private final Map<String, CreationQuotaCounter> queueCountersByUser = new ConcurrentHashMap<>();
@@ -79,7 +79,7 @@ public final class UserQuotaRegistry {
         queueCountersByUser
                 .keySet()
                 .retainAll(settings.getUsersList().stream().map(User::getName).collect(Collectors.toSet()));
-        users = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? quotasByUser : Map.of();
+        enforcedQuotasByUser = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? quotasByUser : Map.of();
     }
 
     private static Map<Quota, Long> limits(User user) {
@@ -94,13 +94,13 @@ public final class UserQuotaRegistry {
     }
 
     /** Returns the quotas of the caller's user; empty if the user has none. */
-    public Optional<UserQuota> of(Caller caller) {
-        return of(caller::identity);
+    public Optional<UserQuota> quotaOf(Caller caller) {
+        return quotaOf(caller::identity);
     }
 
     /** @param identity evaluated only if some user has a quota, because identifying a caller is not free */
-    public Optional<UserQuota> of(Supplier<AuthenticationResult> identity) {
-        Map<String, UserQuota> now = users;
+    public Optional<UserQuota> quotaOf(Supplier<AuthenticationResult> identity) {
+        Map<String, UserQuota> now = enforcedQuotasByUser;
         return now.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(now.get(identity.get().user()));
@@ -113,10 +113,10 @@ public final class UserQuotaRegistry {
     Stream<CreationQuotaCounter> counters(Quota quota) {
         return quota == Quota.QUEUES
                 ? queueCountersByUser.values().stream()
-                : users.values().stream().map(own -> own.creationCounter(quota));
+                : enforcedQuotasByUser.values().stream().map(own -> own.creationCounter(quota));
     }
 
     void countRejection(String user, Quota quota) {
-        meter.of(user, quota).onRejected().run();
+        meter.countsFor(user, quota).onRejected().run();
     }
 }

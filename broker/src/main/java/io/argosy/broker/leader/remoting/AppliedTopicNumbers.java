@@ -21,7 +21,7 @@ public record AppliedTopicNumbers(String brokerGroup, TopicCatalog topics, Featu
     @Override
     public int numberOf(String topic) {
         return topics.topic(topic)
-                .map(found -> OffsetIdTopicNumbers.number(brokerGroup, found.topicId()))
+                .map(found -> OffsetIdTopicNumbers.toTopicNumber(brokerGroup, found.topicId()))
                 .orElse(UNKNOWN);
     }
 

@@ -32,7 +32,7 @@ final class GroupMembership {
     static final int SUBSCRIPTIONS_MAX = 16;
 
     private final List<RemotingGroupMember> members;
-    private final List<QueueSharingMembers> memberSets;
+    private final List<QueueSharingMembers> queueSharingSets;
     private final Set<String> topics = new HashSet<>();
     private final Map<String, String> memberIdsByClient = new HashMap<>();
     private final Map<String, QueueSharingMembers> memberSetsById = new HashMap<>();
@@ -53,11 +53,11 @@ final class GroupMembership {
                         .add(member.id());
             }
         }
-        memberSets = partitionMembers(subscribers.entrySet().stream()
+        queueSharingSets = partitionMembers(subscribers.entrySet().stream()
                 .map(entry -> new QueueSharingMembers(
                         entry.getValue().stream().distinct().toList(), List.of(entry.getKey())))
                 .toList());
-        memberSets.forEach(set -> set.ids().forEach(id -> memberSetsById.put(id, set)));
+        queueSharingSets.forEach(set -> set.ids().forEach(id -> memberSetsById.put(id, set)));
     }
 
     /**
@@ -100,12 +100,12 @@ final class GroupMembership {
         return members;
     }
 
-    List<QueueSharingMembers> memberSets() {
-        return memberSets;
+    List<QueueSharingMembers> queueSharingSets() {
+        return queueSharingSets;
     }
 
     boolean hasMultipleMemberSets() {
-        return memberSets.size() > 1;
+        return queueSharingSets.size() > 1;
     }
 
     Set<String> topics() {
@@ -120,14 +120,14 @@ final class GroupMembership {
         return Optional.ofNullable(memberIdsByClient.get(client));
     }
 
-    Optional<QueueSharingMembers> memberSetOf(String id) {
+    Optional<QueueSharingMembers> queueSharingMembersOf(String id) {
         return Optional.ofNullable(memberSetsById.get(id));
     }
 
     /** Returns the members that share queues with this one; for an empty (unknown) ID, all non-broadcast ones. */
     List<String> peersOf(String id) {
         return id.isEmpty()
-                ? union(memberSets).ids()
-                : memberSetOf(id).map(QueueSharingMembers::ids).orElse(List.of(id));
+                ? union(queueSharingSets).ids()
+                : queueSharingMembersOf(id).map(QueueSharingMembers::ids).orElse(List.of(id));
     }
 }

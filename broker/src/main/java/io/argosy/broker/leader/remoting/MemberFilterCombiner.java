@@ -46,7 +46,7 @@ final class MemberFilterCombiner {
     MessageFilter filterOfPull(GroupMembership membership, String client, String topic, MessageFilter own) {
         String id = membership.memberIdOf(client).orElse("");
         boolean differ = membership
-                .memberSetOf(id)
+                .queueSharingMembersOf(id)
                 .filter(set -> set.subscriptions().size() > 1)
                 .isPresent();
         if (!differ) {

@@ -13,7 +13,7 @@ import java.util.Map;
 record MemberSubscription(Map<String, FilterSummary> filters) {
 
     /** A subscription with more topics plus tags than this is assumed to overlap all others. */
-    static final int SIZE_MAX = 256;
+    static final int COMPARED_TOPICS_AND_TAGS_MAX = 256;
 
     MemberSubscription {
         filters = Map.copyOf(filters);
@@ -29,25 +29,25 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         return new MemberSubscription(filters);
     }
 
-    /** Returns whether a message may match both; true if in doubt. Takes O({@link #SIZE_MAX}) steps. */
+    /** Returns whether a message may match both; true if in doubt. Takes O({@link #COMPARED_TOPICS_AND_TAGS_MAX}) steps. */
     boolean overlaps(MemberSubscription other) {
-        return !isComparable()
-                || !other.isComparable()
+        return !canBeCheckedForOverlap()
+                || !other.canBeCheckedForOverlap()
                 || filters.entrySet().stream().anyMatch(own -> {
                     FilterSummary theirs = other.filters.get(own.getKey());
                     return theirs != null && overlap(own.getValue(), theirs);
                 });
     }
 
-    private boolean isComparable() {
+    private boolean canBeCheckedForOverlap() {
         int size = filters.size();
-        if (size == 0 || size > SIZE_MAX) {
+        if (size == 0 || size > COMPARED_TOPICS_AND_TAGS_MAX) {
             return false;
         }
         for (FilterSummary filter : filters.values()) {
             size += filter.getTagHashesCount();
         }
-        return size <= SIZE_MAX;
+        return size <= COMPARED_TOPICS_AND_TAGS_MAX;
     }
 
     /** Returns whether two filters may match the same tag. Their tag hashes must be sorted. */

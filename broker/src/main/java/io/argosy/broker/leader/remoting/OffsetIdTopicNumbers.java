@@ -16,7 +16,7 @@ public interface OffsetIdTopicNumbers {
     int UNKNOWN = 0;
 
     /** The largest topic number that a message ID can contain; the smallest is 1. */
-    int MAX = 0xEFFF;
+    int TOPIC_NUMBER_MAX = 0xEFFF;
 
     /**
      * Returns whether all replicas support the newer format of offset message IDs. In that format, the ID of a message
@@ -32,16 +32,18 @@ public interface OffsetIdTopicNumbers {
     Optional<String> topicOf(int number);
 
     /** Returns the topic's number in message IDs; {@link #UNKNOWN} if the topic ID is out of range. */
-    static int number(String brokerGroup, int topicId) {
-        return topicId < 0 || topicId >= MAX ? UNKNOWN : 1 + (topicId + brokerGroupShift(brokerGroup)) % MAX;
+    static int toTopicNumber(String brokerGroup, int topicId) {
+        return topicId < 0 || topicId >= TOPIC_NUMBER_MAX
+                ? UNKNOWN
+                : 1 + (topicId + topicNumberBaseOf(brokerGroup)) % TOPIC_NUMBER_MAX;
     }
 
     /** Converts the topic number in a message ID back to the topic ID. */
     static int topicId(String brokerGroup, int number) {
-        return Math.floorMod(number - 1 - brokerGroupShift(brokerGroup), MAX);
+        return Math.floorMod(number - 1 - topicNumberBaseOf(brokerGroup), TOPIC_NUMBER_MAX);
     }
 
-    private static int brokerGroupShift(String brokerGroup) {
-        return (int) Long.remainderUnsigned(HandleBrokerGroupParser.hashOf(brokerGroup), MAX);
+    private static int topicNumberBaseOf(String brokerGroup) {
+        return (int) Long.remainderUnsigned(HandleBrokerGroupParser.hashOf(brokerGroup), TOPIC_NUMBER_MAX);
     }
 }

@@ -39,30 +39,33 @@ public final class QueueLockTable implements QueueLockApi {
     static final int LOCKS_MAX = 200_000;
 
     /** To bound memory, a lock counts one extra time for every this many characters of its owner's client ID. */
-    private static final int ID_CHARS_PER_SLOT = 256;
+    private static final int CLIENT_ID_CHARS_PER_QUOTA_UNIT = 256;
 
-    private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long SWEEP_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     private record Key(String group, QueueName queue) {}
 
     /**
      * The consumer that holds a queue lock.
      *
-     * @param memberSet the members of its consumer group with which it splits the queues; empty if the leader does not know
+     * @param queueSharingMembers the members of its consumer group with which it splits the queues; empty if the leader does not know
      *     this consumer
      */
     private record Owner(
-            String member, Optional<QueueSharingMembers> memberSet, long untilNanos, ByteBudget userBudget) {
+            String member,
+            Optional<QueueSharingMembers> queueSharingMembers,
+            long lockExpiryNanos,
+            ByteBudget userBudget) {
 
-        int slots() {
-            return 1 + member.length() / ID_CHARS_PER_SLOT;
+        int lockQuotaUnits() {
+            return 1 + member.length() / CLIENT_ID_CHARS_PER_QUOTA_UNIT;
         }
 
         boolean conflictsWith(Owner other) {
             return !member.equals(other.member)
-                    && (memberSet.isEmpty()
-                            || other.memberSet.isEmpty()
-                            || memberSet.get().overlaps(other.memberSet.get()));
+                    && (queueSharingMembers.isEmpty()
+                            || other.queueSharingMembers.isEmpty()
+                            || queueSharingMembers.get().overlaps(other.queueSharingMembers.get()));
         }
     }
 
@@ -127,18 +130,18 @@ public final class QueueLockTable implements QueueLockApi {
             return;
         }
         long nowNanos = timers.nanoTime();
-        Predicate<Owner> expired = owner -> owner.untilNanos - nowNanos <= 0;
+        Predicate<Owner> expired = owner -> owner.lockExpiryNanos - nowNanos <= 0;
         if (view.term() != term) {
             term = view.term();
             releaseInAllQueues(owner -> true);
         }
-        if (nowNanos - lastSweepNanos > SWEEP_NANOS) {
+        if (nowNanos - lastSweepNanos > SWEEP_INTERVAL_NANOS) {
             lastSweepNanos = nowNanos;
             releaseInAllQueues(expired);
         }
         Owner caller = new Owner(
                 request.member(),
-                groups.membership(group).memberSetOf(request.member()),
+                groups.membership(group).queueSharingMembersOf(request.member()),
                 nowNanos + LOCK_DURATION.toNanos(),
                 share);
         // Cache whether each lock owner conflicts with the caller. One owner usually holds the locks of many queues, so
@@ -156,7 +159,7 @@ public final class QueueLockTable implements QueueLockApi {
                     && there.contains(i)
                     && holders.stream().noneMatch(excludes)
                     && (renews || !share.isFull())) {
-                share.forceReserve(caller.slots());
+                share.forceReserve(caller.lockQuotaUnits());
                 holders.add(caller);
                 locked.add(i);
             }
@@ -176,7 +179,7 @@ public final class QueueLockTable implements QueueLockApi {
 
     /** Removes the matching owners, also from the count toward the lock limit. Returns whether there were any. */
     private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
-        holders.stream().filter(chosen).forEach(owner -> owner.userBudget.release(owner.slots()));
+        holders.stream().filter(chosen).forEach(owner -> owner.userBudget.release(owner.lockQuotaUnits()));
         return holders.removeIf(chosen);
     }
 }

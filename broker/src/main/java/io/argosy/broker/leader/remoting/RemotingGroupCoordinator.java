@@ -41,13 +41,13 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     /** The maximum number of pending long polls for membership changes. Each member has one per replica. */
     private static final int WATCHES_MAX = 50_000;
 
-    /** To bound memory, a connection counts again per {@link #CHARS_PER_SLOT} characters of IDs and address. */
+    /** To bound memory, a connection counts again per {@link #CHARS_PER_QUOTA_UNIT} characters of IDs and address. */
     static final int CONNECTIONS_MAX = 50_000;
 
-    private static final int CHARS_PER_SLOT = 512;
+    private static final int CHARS_PER_QUOTA_UNIT = 512;
 
     /** Starts the connection ID of a member that others list but that has not reconnected since a leader change. */
-    private static final String PLACEHOLDER_PREFIX = "earlier ";
+    private static final String PLACEHOLDER_CONNECTION_ID_PREFIX = "earlier ";
 
     private static final long RESPONSE_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
 
@@ -57,12 +57,12 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
     private final Map<String, Group> groups = new HashMap<>();
     private final RemotingGroupRegistry registry;
-    private final ByteBudget watchSlots;
-    private final ByteBudget connectionSlots = new ByteBudget(CONNECTIONS_MAX, 0);
+    private final ByteBudget watchQuota;
+    private final ByteBudget connectionQuota = new ByteBudget(CONNECTIONS_MAX, 0);
 
     private boolean leading;
     private long term;
-    private long graceEndNanos;
+    private long reconnectGraceEndNanos;
 
     public RemotingGroupCoordinator(
             TopicAccessChecker topicAccess, LeadershipView leadership, MonotonicScheduler timers) {
@@ -71,7 +71,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
     RemotingGroupCoordinator(
             TopicAccessChecker topicAccess, LeadershipView leadership, MonotonicScheduler timers, int waitingMax) {
-        this.watchSlots = new ByteBudget(waitingMax, 0);
+        this.watchQuota = new ByteBudget(waitingMax, 0);
         this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
@@ -139,16 +139,16 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         String user = context.identity().user();
         Group existing = groups.get(name);
         boolean joins = !request.member().isEmpty()
-                && (existing == null || !existing.connections.containsKey(request.connection()));
-        if (watchSlots.forUser(user).isFull()
-                || (joins && connectionSlots.forUser(user).isFull())) {
+                && (existing == null || !existing.connections.containsKey(request.connectionId()));
+        if (watchQuota.forUser(user).isFull()
+                || (joins && connectionQuota.forUser(user).isFull())) {
             completion.reject(new BrokerError(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "the broker group has reached its maximum number of remoting consumers, or this user's share of"
                             + " that number: close some"));
             return;
         }
-        if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - graceEndNanos < 0) {
+        if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - reconnectGraceEndNanos < 0) {
             // Return an error instead of an incomplete member list. A consumer keeps its queues after an error, but
             // stops reading if it is missing from the list.
             completion.reject(new BrokerError(
@@ -169,8 +169,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             onAdmitted.run();
         }
         RemotingGroupMember caller = RemotingGroupMember.of(context.uniqueClientKey(), request);
-        if (timers.nanoTime() - graceEndNanos < 0) {
-            request.knownMembers().forEach(id -> group.addPlaceholder(user, caller.placeholder(id)));
+        if (timers.nanoTime() - reconnectGraceEndNanos < 0) {
+            request.knownMembers().forEach(id -> group.addPlaceholderMember(user, caller.placeholder(id)));
         }
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - RESPONSE_MARGIN_NANOS;
         long waitNanos = request.waitMax().toNanos();
@@ -184,11 +184,11 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
         leading = view.isLeader();
         term = view.term();
-        graceEndNanos = timers.nanoTime() + GRACE_PERIOD.toNanos();
+        reconnectGraceEndNanos = timers.nanoTime() + GRACE_PERIOD.toNanos();
         List<Group> ended = List.copyOf(groups.values());
         groups.clear();
         registry.clear();
-        ended.forEach(Group::end);
+        ended.forEach(Group::releaseConnectionsAndWatches);
     }
 
     /** One connection of a member, which exists during its long polls and in the short gaps between them. */
@@ -198,21 +198,21 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         MonotonicScheduler.Handle expiryTimer = () -> {};
 
         private final ByteBudget userBudget;
-        private final int slots;
+        private final int quotaUnits;
 
         /** Counts the connection toward its user's connection limit, until {@link #release}. */
         MemberConnection(String connection, RemotingGroupMember details, ByteBudget userBudget) {
             this.member = details.id();
             this.details = details;
             this.userBudget = userBudget;
-            this.slots = 1
-                    + (connection.length() + member.length() + details.address().length()) / CHARS_PER_SLOT;
-            userBudget.forceReserve(slots);
+            this.quotaUnits = 1
+                    + (connection.length() + member.length() + details.address().length()) / CHARS_PER_QUOTA_UNIT;
+            userBudget.forceReserve(quotaUnits);
         }
 
         void release() {
             expiryTimer.cancel();
-            userBudget.release(slots);
+            userBudget.release(quotaUnits);
         }
     }
 
@@ -252,16 +252,16 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         private GroupMembership membership = GroupMembership.EMPTY;
 
         /** The offset resets that have not been delivered yet, by member ID. */
-        private final Map<String, List<SoughtPlaces>> pendingResets = new HashMap<>();
+        private final Map<String, List<SoughtPlaces>> pendingOffsetResets = new HashMap<>();
 
         Group(String name) {
             this.name = name;
         }
 
         /** Stands in for a member of the previous leader until it reconnects or the {@link #GRACE_PERIOD} ends. */
-        void addPlaceholder(String user, RemotingGroupMember member) {
-            ByteBudget share = connectionSlots.forUser(user);
-            String connection = PLACEHOLDER_PREFIX + member.id();
+        void addPlaceholderMember(String user, RemotingGroupMember member) {
+            ByteBudget share = connectionQuota.forUser(user);
+            String connection = PLACEHOLDER_CONNECTION_ID_PREFIX + member.id();
             // Add no placeholder members on the word of a broadcasting consumer. Leaders of older versions told such a
             // consumer about the whole consumer group, including members that do not broadcast.
             if (!member.mode().getBroadcasting()
@@ -270,7 +270,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                     && connections.values().stream().noneMatch(entry -> entry.member.equals(member.id()))) {
                 MemberConnection entry = new MemberConnection(connection, member, share);
                 connections.put(connection, entry);
-                entry.expiryTimer = timers.schedule(graceEndNanos - timers.nanoTime(), () -> remove(connection, entry));
+                entry.expiryTimer =
+                        timers.schedule(reconnectGraceEndNanos - timers.nanoTime(), () -> remove(connection, entry));
             }
         }
 
@@ -280,12 +281,12 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                 WatchRequest request,
                 long waitNanos,
                 Completion<WatchResult> completion) {
-            String connection = request.connection();
+            String connection = request.connectionId();
             if (!request.member().isEmpty()) {
-                Optional.ofNullable(connections.remove(PLACEHOLDER_PREFIX + caller.id()))
+                Optional.ofNullable(connections.remove(PLACEHOLDER_CONNECTION_ID_PREFIX + caller.id()))
                         .ifPresent(MemberConnection::release);
                 MemberConnection before = connections.put(
-                        connection, new MemberConnection(connection, caller, connectionSlots.forUser(user)));
+                        connection, new MemberConnection(connection, caller, connectionQuota.forUser(user)));
                 if (before != null) {
                     before.release();
                 }
@@ -302,9 +303,9 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                     ? membership.memberIdOf(caller.client()).orElse("")
                     : caller.id();
             PendingWatch call =
-                    new PendingWatch(connection, id, request.knownMembers(), completion, watchSlots.forUser(user));
+                    new PendingWatch(connection, id, request.knownMembers(), completion, watchQuota.forUser(user));
             if (waitNanos == 0
-                    || pendingResets.containsKey(request.member())
+                    || pendingOffsetResets.containsKey(request.member())
                     || !call.knownMembers.equals(membership.peersOf(id))) {
                 respond(call);
                 return;
@@ -317,11 +318,11 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
         void onOffsetReset(SoughtPlaces offsetReset) {
             members()
-                    .forEach(member -> pendingResets
+                    .forEach(member -> pendingOffsetResets
                             .computeIfAbsent(member, first -> new ArrayList<>())
                             .add(offsetReset));
             for (PendingWatch call : List.copyOf(watches)) {
-                if (pendingResets.containsKey(memberOf(call))) {
+                if (pendingOffsetResets.containsKey(memberOf(call))) {
                     completeWatch(call);
                 }
             }
@@ -342,7 +343,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             membership = new GroupMembership(
                     connections.values().stream().map(entry -> entry.details).toList());
             registry.setMembership(name, membership);
-            pendingResets.keySet().retainAll(members());
+            pendingOffsetResets.keySet().retainAll(members());
             for (PendingWatch call : List.copyOf(watches)) {
                 if (!call.knownMembers.equals(membership.peersOf(call.caller))) {
                     completeWatch(call);
@@ -374,8 +375,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                 entry.expiryTimer.cancel();
                 entry.expiryTimer = timers.schedule(IDLE_TIMEOUT.toNanos(), () -> remove(call.connection, entry));
             }
-            List<SoughtPlaces> resets =
-                    Optional.ofNullable(pendingResets.remove(memberOf(call))).orElse(List.of());
+            List<SoughtPlaces> resets = Optional.ofNullable(pendingOffsetResets.remove(memberOf(call)))
+                    .orElse(List.of());
             call.completion.complete(new WatchResult(membership.peersOf(call.caller), resets));
             if (connections.isEmpty() && watches.isEmpty()) {
                 groups.remove(name, this);
@@ -397,7 +398,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             }
         }
 
-        void end() {
+        void releaseConnectionsAndWatches() {
             connections.values().forEach(MemberConnection::release);
             connections.clear();
             List<PendingWatch> calls = List.copyOf(watches);

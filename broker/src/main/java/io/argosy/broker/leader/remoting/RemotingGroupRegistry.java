@@ -48,11 +48,11 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 
     /** How long running consumers may need to apply an offset reset. A Java client commits its old offsets for 10 s. */
-    static final Duration RESET_DELAY = Duration.ofSeconds(15);
+    static final Duration OFFSET_RESET_PROPAGATION_TIME = Duration.ofSeconds(15);
 
-    private record Commit(QueueSharingMembers memberSet, long offset, long atNanos) {}
+    private record OffsetCommit(QueueSharingMembers queueSharingMembers, long offset, long atNanos) {}
 
-    private record Reset(long offset, long atNanos) {}
+    private record OffsetReset(long offset, long atNanos) {}
 
     private static final class Group {
         volatile GroupMembership membership = GroupMembership.EMPTY;
@@ -62,21 +62,21 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
          * read the queue at their own pace, and there is one commit per set. A queue that only one set reads is not
          * included.
          */
-        final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
+        final Map<GroupQueueKey, List<OffsetCommit>> commits = new ConcurrentHashMap<>();
 
         final Map<GroupQueueKey, Long> pulledOffsets = new ConcurrentHashMap<>();
 
         /** The last offset reset of each queue while the consumer group had members. */
-        final Map<GroupQueueKey, Reset> resets = new ConcurrentHashMap<>();
+        final Map<GroupQueueKey, OffsetReset> resets = new ConcurrentHashMap<>();
 
         final MemberFilterCombiner peerFilters = new MemberFilterCombiner();
 
         /** Removes this consumer group some time after its last member has left. Used only on the timer thread. */
         MonotonicScheduler.Handle expiryTimer = () -> {};
 
-        Optional<QueueSharingMembers> memberSetOf(CallContext caller) {
+        Optional<QueueSharingMembers> queueSharingMembersOf(CallContext caller) {
             GroupMembership now = membership;
-            return now.memberIdOf(caller.uniqueClientKey()).flatMap(now::memberSetOf);
+            return now.memberIdOf(caller.uniqueClientKey()).flatMap(now::queueSharingMembersOf);
         }
     }
 
@@ -171,7 +171,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             group.commits.remove(queue);
             group.pulledOffsets.remove(queue);
             if (!group.membership.members().isEmpty()) {
-                group.resets.put(queue, new Reset(offset, timers.nanoTime()));
+                group.resets.put(queue, new OffsetReset(offset, timers.nanoTime()));
             }
         });
     }
@@ -193,25 +193,27 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             return offset;
         }
         // A member that has yet to apply an operator's reset must not undo it with its old offset.
-        Reset reset = group.resets.get(queue);
+        OffsetReset reset = group.resets.get(queue);
         if (reset != null
                 && offset < reset.offset
-                && timers.nanoTime() - reset.atNanos < RESET_DELAY.toNanos()
-                && group.memberSetOf(caller).isPresent()) {
-            return lowestCommit(group, caller, queue, reset.offset);
+                && timers.nanoTime() - reset.atNanos < OFFSET_RESET_PROPAGATION_TIME.toNanos()
+                && group.queueSharingMembersOf(caller).isPresent()) {
+            return lowestCommittedOffset(group, caller, queue, reset.offset);
         }
-        return lowestCommit(group, caller, queue, offset);
+        return lowestCommittedOffset(group, caller, queue, offset);
     }
 
-    private long lowestCommit(Group group, CallContext caller, GroupQueueKey queue, long offset) {
+    private long lowestCommittedOffset(Group group, CallContext caller, GroupQueueKey queue, long offset) {
         if (!group.membership.hasMultipleMemberSets() && !group.commits.containsKey(queue)) {
             return offset;
         }
         long nowNanos = timers.nanoTime();
-        Optional<Commit> own = group.memberSetOf(caller).map(set -> new Commit(set, offset, nowNanos));
-        List<Commit> commits = group.commits.compute(queue, (same, before) -> {
-            List<Commit> others = unexpiredCommits(before == null ? List.of() : before)
-                    .filter(commit -> own.isEmpty() || !commit.memberSet.overlaps(own.get().memberSet))
+        Optional<OffsetCommit> own =
+                group.queueSharingMembersOf(caller).map(set -> new OffsetCommit(set, offset, nowNanos));
+        List<OffsetCommit> commits = group.commits.compute(queue, (same, before) -> {
+            List<OffsetCommit> others = unexpiredCommits(before == null ? List.of() : before)
+                    .filter(commit ->
+                            own.isEmpty() || !commit.queueSharingMembers.overlaps(own.get().queueSharingMembers))
                     .limit(GroupMembership.SUBSCRIPTIONS_MAX)
                     .toList();
             return others.isEmpty() && !group.membership.hasMultipleMemberSets()
@@ -220,10 +222,10 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         });
         return commits == null
                 ? offset
-                : commits.stream().mapToLong(Commit::offset).reduce(offset, Math::min);
+                : commits.stream().mapToLong(OffsetCommit::offset).reduce(offset, Math::min);
     }
 
-    private Stream<Commit> unexpiredCommits(List<Commit> commits) {
+    private Stream<OffsetCommit> unexpiredCommits(List<OffsetCommit> commits) {
         long nowNanos = timers.nanoTime();
         return commits.stream().filter(commit -> nowNanos - commit.atNanos < COMMIT_RETENTION.toNanos());
     }
@@ -234,10 +236,11 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         if (group == null) {
             return OptionalLong.empty();
         }
-        Optional<QueueSharingMembers> own = group.memberSetOf(caller);
+        Optional<QueueSharingMembers> own = group.queueSharingMembersOf(caller);
         return unexpiredCommits(group.commits.getOrDefault(queue, List.of()))
-                .filter(commit -> own.filter(commit.memberSet::overlaps).isPresent())
-                .mapToLong(Commit::offset)
+                .filter(commit ->
+                        own.filter(commit.queueSharingMembers::overlaps).isPresent())
+                .mapToLong(OffsetCommit::offset)
                 .min();
     }
 
@@ -258,7 +261,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     public boolean isRetryForOtherMembers(CallContext caller, String name, StoredMessage stored) {
         GroupMembership membership = membership(name);
         Optional<QueueSharingMembers> own =
-                membership.memberIdOf(caller.uniqueClientKey()).flatMap(membership::memberSetOf);
+                membership.memberIdOf(caller.uniqueClientKey()).flatMap(membership::queueSharingMembersOf);
         if (!membership.hasMultipleMemberSets() || own.isEmpty()) {
             return false;
         }
@@ -267,7 +270,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             String topic = Namespaces.join(caller.namespace(), message.remotingProperty(RETRY_TOPIC));
             String tag = message.tag();
             return !own.get().mayMatch(topic, tag)
-                    && membership.memberSets().stream().anyMatch(set -> set.mayMatch(topic, tag));
+                    && membership.queueSharingSets().stream().anyMatch(set -> set.mayMatch(topic, tag));
         } catch (IOException noRetryOfARemotingConsumer) {
             return false;
         }

@@ -63,9 +63,9 @@ final class BacklogMeter {
             }
             MessagePosition inLog = first.logIndex() > trimIndex ? first : findFirstInLog(queueId, trimIndex);
             // The end is 0 if the topic was deleted permanently in the meantime.
-            long endBytes = queues.endBytes(topicId, queueId);
-            unreadBytes += Math.max(0, endBytes - first.bytesBefore());
-            unreadLogBytes += inLog == null ? 0 : Math.max(0, endBytes - inLog.bytesBefore());
+            long endBytes = queues.cumulativeQueueBytes(topicId, queueId);
+            unreadBytes += Math.max(0, endBytes - first.queueBytesBefore());
+            unreadLogBytes += inLog == null ? 0 : Math.max(0, endBytes - inLog.queueBytesBefore());
         }
         // The topic's part of the log is an estimate near the trim index, whereas its unread bytes are exact.
         long storedBytes = Math.max(queues.logBytes(topicId), unreadLogBytes) + unreadBytes - unreadLogBytes;

@@ -9,17 +9,17 @@ interface CopySource {
     /**
      * The next command of a source, and how far it lets a trim go.
      *
-     * @param command empty if nothing needs copying up to {@code trimLimitAfter}
+     * @param command empty if nothing needs copying up to {@code trimmableIndexAfterCopy}
      * @param bytes the size of the command
-     * @param trimLimitBefore the index up to which the log can be trimmed without the command
-     * @param trimLimitAfter the index up to which the log can be trimmed once the command is applied
-     * @param problem why the source cannot go past {@code trimLimitAfter}, as a message for operators
+     * @param trimmableIndexBeforeCopy the index up to which the log can be trimmed without the command
+     * @param trimmableIndexAfterCopy the index up to which the log can be trimmed once the command is applied
+     * @param problem why the source cannot go past {@code trimmableIndexAfterCopy}, as a message for operators
      */
     record Step(
             Optional<Command> command,
             long bytes,
-            long trimLimitBefore,
-            long trimLimitAfter,
+            long trimmableIndexBeforeCopy,
+            long trimmableIndexAfterCopy,
             Optional<String> problem) {}
 
     /**
@@ -28,5 +28,5 @@ interface CopySource {
      *
      * @param bytesMax the size at which the command ends; it holds at least one message or batch
      */
-    Step next(long fromIndex, long upToIndex, long bytesMax);
+    Step nextCopyStep(long fromIndex, long upToIndex, long bytesMax);
 }

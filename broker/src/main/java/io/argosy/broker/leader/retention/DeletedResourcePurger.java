@@ -27,7 +27,7 @@ public final class DeletedResourcePurger {
 
     private final ReplicatedState state;
     private final CommandProposer proposer;
-    private final BooleanSupplier active;
+    private final BooleanSupplier isPurgingAllowed;
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
     private long lastCheckMillis;
@@ -35,21 +35,23 @@ public final class DeletedResourcePurger {
     /**
      * Creates the purger.
      *
-     * @param active whether purging is allowed: this replica is the leader, and would have noticed by now if its clock
+     * @param isPurgingAllowed whether purging is allowed: this replica is the leader, and would have noticed by now if its clock
      *     were wrong
      */
     public DeletedResourcePurger(
-            ReplicatedState state, CommandProposer proposer, BooleanSupplier active, InstantSource clock) {
+            ReplicatedState state, CommandProposer proposer, BooleanSupplier isPurgingAllowed, InstantSource clock) {
         this.state = state;
         this.proposer = proposer;
-        this.active = active;
+        this.isPurgingAllowed = isPurgingAllowed;
         this.clock = clock;
     }
 
     /** Purges the topics and consumer groups whose restore period has ended, at most once every 10 seconds. */
     public void purgeExpired() {
         long now = clock.millis();
-        if (Math.abs(now - lastCheckMillis) < CHECK_INTERVAL_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
+        if (Math.abs(now - lastCheckMillis) < CHECK_INTERVAL_MILLIS
+                || inFlight.get() > 0
+                || !isPurgingAllowed.getAsBoolean()) {
             return;
         }
         lastCheckMillis = now;
@@ -62,7 +64,7 @@ public final class DeletedResourcePurger {
                 .limit(PURGES_MAX)
                 .forEach(topic ->
                         purge("topic", topic.name(), purgeTopic(now, topic.topicId(), topic.restorableUntilMillis())));
-        state.consumerGroups().deleted().stream()
+        state.consumerGroups().deletedGroups().stream()
                 .filter(group -> group.restorableUntilMillis() <= now)
                 .limit(PURGES_MAX)
                 .forEach(group -> purge(

@@ -46,20 +46,21 @@ final class FairShares {
             }
         }
 
-        long bytesUpTo(long rank) {
-            return prefixSums[(int) highestMatching(ranked.size(), count -> ranked.get((int) count - 1).rank <= rank)];
+        long claimedBytesUpToRank(long rank) {
+            return prefixSums[
+                    (int) binarySearchHighestMatch(ranked.size(), count -> ranked.get((int) count - 1).rank <= rank)];
         }
     }
 
     /**
      * The claims of one namespace, the smallest first.
      *
-     * @param rankMax the highest rank that is granted in this namespace
+     * @param highestGrantedRank the highest rank that is granted in this namespace
      */
-    private record NamespacePart(List<Claim> claims, Ranking ranking, long rankMax) {}
+    private record NamespaceAllocation(List<Claim> claims, Ranking ranking, long highestGrantedRank) {}
 
     private final Map<Integer, RankedClaim> claimsByTopic = new HashMap<>();
-    private final Map<String, NamespacePart> parts = new HashMap<>();
+    private final Map<String, NamespaceAllocation> allocationsByNamespace = new HashMap<>();
 
     FairShares(long bytes, List<Claim> claims) {
         Map<String, List<Claim>> byNamespace =
@@ -71,8 +72,9 @@ final class FairShares {
                 .toList());
         byNamespace.forEach((namespace, sorted) -> {
             Ranking own = Objects.requireNonNull(rankings.get(namespace));
-            long rankMax = highestMatching(bytes, rank -> rank + all.bytesUpTo(rank) - own.bytesUpTo(rank) <= bytes);
-            parts.put(namespace, new NamespacePart(sorted, own, rankMax));
+            long rankMax = binarySearchHighestMatch(
+                    bytes, rank -> rank + all.claimedBytesUpToRank(rank) - own.claimedBytesUpToRank(rank) <= bytes);
+            allocationsByNamespace.put(namespace, new NamespaceAllocation(sorted, own, rankMax));
         });
     }
 
@@ -89,9 +91,9 @@ final class FairShares {
     }
 
     /** Returns whether the topic has a claim, and that claim is granted. */
-    boolean isGranted(int topicId) {
+    boolean isClaimGranted(int topicId) {
         RankedClaim ranked = claimsByTopic.get(topicId);
-        return ranked != null && ranked.rank <= namespacePartOf(ranked.claim).rankMax;
+        return ranked != null && ranked.rank <= namespaceAllocationOf(ranked.claim).highestGrantedRank;
     }
 
     /** Returns the largest claim that the topic would be granted if no other claim changed; 0 if it has no claim. */
@@ -101,20 +103,20 @@ final class FairShares {
             return 0;
         }
         Claim own = ranked.claim;
-        NamespacePart part = namespacePartOf(own);
-        return highestMatching(part.rankMax, bytes -> {
+        NamespaceAllocation part = namespaceAllocationOf(own);
+        return binarySearchHighestMatch(part.highestGrantedRank, bytes -> {
             int found = Collections.binarySearch(part.claims, new Claim(topicId, own.namespace, bytes), SMALLEST_FIRST);
             long smallerBytes = part.ranking.prefixSums[found >= 0 ? found : -found - 1];
-            return bytes + smallerBytes - (own.bytes < bytes ? own.bytes : 0) <= part.rankMax;
+            return bytes + smallerBytes - (own.bytes < bytes ? own.bytes : 0) <= part.highestGrantedRank;
         });
     }
 
-    private NamespacePart namespacePartOf(Claim claim) {
-        return Objects.requireNonNull(parts.get(claim.namespace));
+    private NamespaceAllocation namespaceAllocationOf(Claim claim) {
+        return Objects.requireNonNull(allocationsByNamespace.get(claim.namespace));
     }
 
     /** Returns the highest passing value in [1, max], or 0 if none. All values below a passing one must pass. */
-    private static long highestMatching(long max, LongPredicate test) {
+    private static long binarySearchHighestMatch(long max, LongPredicate test) {
         long low = 0;
         long high = max;
         while (low < high) {

@@ -27,7 +27,7 @@ public interface LogCapacity {
      * Returns the disk space that can be spared for unread messages of {@code refuse} topics beyond their reserves. The
      * parameters are those of {@link #logBytesMax}.
      */
-    default long overflowBytes(long logBytes, long spareBytes) {
+    default long spareBytesBeyondReserves(long logBytes, long spareBytes) {
         return 0;
     }
 

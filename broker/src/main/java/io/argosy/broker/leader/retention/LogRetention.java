@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Enforces retention by age and by log size. The leader proposes trims (deletions of the log's oldest entries), so that
  * all replicas hide the same messages (D11). Each replica then deletes its own segment files. {@link #check} runs every
- * few seconds and whenever {@link #isCheckDueAfter} returns true, on one thread that may block on disk I/O. Other
+ * few seconds and whenever {@link #isCheckDueAfterApplying} returns true, on one thread that may block on disk I/O. Other
  * methods are callable from any thread unless noted.
  *
  * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers
@@ -47,7 +47,7 @@ public final class LogRetention {
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
 
     /** How far below its size threshold a trim shrinks the log, as a fraction of the log's capacity. */
-    private static final double TRIM_MARGIN = 0.05;
+    private static final double TRIM_HYSTERESIS_RATIO = 0.05;
 
     private static final double HARD_TRIM_MARGIN = 0.25;
 
@@ -64,10 +64,10 @@ public final class LogRetention {
     /** The same limit while a trim waits for the backup and the log is near the hard threshold or above it. */
     private static final double COPY_BUDGET_RATIO_MIN = 0.01;
 
-    private static final long COPY_BYTES_MAX = 256L << 20;
+    private static final long PRE_TRIM_COPY_BYTES_MAX = 256L << 20;
 
     /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
-    private static final double RECHECK_GROWTH_RATIO = 0.01;
+    private static final double LOG_GROWTH_RATIO_PER_CHECK = 0.01;
 
     /** The interval at which saved messages that were read or have expired are released, while no trim is due. */
     private static final long SAVED_MESSAGE_RELEASE_MILLIS = 5000;
@@ -77,7 +77,7 @@ public final class LogRetention {
     private final RaftNode raft;
     private final MessageLog messageLog;
     private final CommandProposer proposer;
-    private final BrokerStateMachine machine;
+    private final BrokerStateMachine stateMachine;
     private final QueueIndex queues;
     private final TopicTable topics;
     private final BackupTable backup;
@@ -133,7 +133,7 @@ public final class LogRetention {
         this.raft = raft;
         this.messageLog = messageLog;
         this.proposer = proposer;
-        this.machine = state.machine();
+        this.stateMachine = state.machine();
         this.queues = state.queues();
         this.topics = state.topics();
         this.backup = state.backup();
@@ -143,7 +143,7 @@ public final class LogRetention {
         this.preTrimHook = preTrimHook;
         this.copier = copier;
         this.releaser = new SavedMessageReleaser(
-                proposer, state, preTrimHook, this::isFullForDeadLetters, copier.workers(), clock);
+                proposer, state, preTrimHook, this::isLogTooFullForDeadLettering, copier.workers(), clock);
         this.config = config;
         this.clock = clock;
     }
@@ -158,12 +158,12 @@ public final class LogRetention {
      * has grown by 1% of its maximum size. It is also due after a command to delete old entries was applied, because
      * segment files can then be removed. Runs on the applier thread.
      */
-    public boolean isCheckDueAfter(List<LogEntry> applied) {
+    public boolean isCheckDueAfterApplying(List<LogEntry> applied) {
         for (LogEntry entry : applied) {
             bytesSinceLastCheck += entry.frameBytes();
         }
         long trimIndex = queues.trimIndex();
-        if (bytesSinceLastCheck < (long) (RECHECK_GROWTH_RATIO * capacityBytes) && trimIndex == seenTrimIndex) {
+        if (bytesSinceLastCheck < (long) (LOG_GROWTH_RATIO_PER_CHECK * capacityBytes) && trimIndex == seenTrimIndex) {
             return false;
         }
         bytesSinceLastCheck = 0;
@@ -184,7 +184,7 @@ public final class LogRetention {
         long logBytesMax = Math.max(1, config.capacity().logBytesMax(status.logBytes(), status.spareSegmentBytes()));
         double usedRatio = (double) status.logBytes() / logBytesMax;
         capacityBytes = logBytesMax;
-        shortOfSpace = usedRatio >= config.trimRatio();
+        shortOfSpace = usedRatio >= config.trimAtUsedRatio();
         gate.onLogMeasured(status.logBytes(), logBytesMax);
         deletingSegments = deleteTrimmedSegments(status, usedRatio);
         if (!status.isLeader() || !shortOfSpace) {
@@ -261,13 +261,13 @@ public final class LogRetention {
         if (status.firstIndex() > trimIndex) {
             return false;
         }
-        if (usedRatio >= config.trimRatio() && machine.durableAppliedIndex() < trimIndex) {
+        if (usedRatio >= config.trimAtUsedRatio() && stateMachine.durableAppliedIndex() < trimIndex) {
             PhaseTimer phases = new PhaseTimer(clock);
-            machine.flush();
+            stateMachine.flush();
             phases.endPhase("flush");
             log.info("flushed the state store for a trim upToIndex={} {}", trimIndex, phases);
         }
-        long upTo = Math.min(trimIndex, machine.durableAppliedIndex());
+        long upTo = Math.min(trimIndex, stateMachine.durableAppliedIndex());
         raft.trim(upTo);
         boolean more = upTo > segmentsDeletedUpToIndex;
         segmentsDeletedUpToIndex = upTo;
@@ -282,11 +282,11 @@ public final class LogRetention {
         long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
         // List the saved queues before the backlogs are measured, so that no measurement is older than what it
         // releases.
-        List<SavedQueue> saved = queues.saved().queues();
+        List<SavedQueue> saved = queues.savedMessages().queues();
         long bySize = 0;
         Optional<SizeTrim> sizeTrim = Optional.empty();
-        if (usedRatio >= config.trimRatio()) {
-            long wanted = indexToShrinkTo(config.trimRatio() - TRIM_MARGIN, status, logBytesMax);
+        if (usedRatio >= config.trimAtUsedRatio()) {
+            long wanted = indexToShrinkTo(config.trimAtUsedRatio() - TRIM_HYSTERESIS_RATIO, status, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
             gate.setTrimWaitsForBackup(waitingForBackup);
             if (usedRatio >= config.hardTrimRatio() && !waitingForBackup) {
@@ -320,7 +320,7 @@ public final class LogRetention {
         // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
-        long copyBytesMax = Math.min(COPY_BYTES_MAX, (long) (copyBudgetRatio(usedRatio) * logBytesMax));
+        long copyBytesMax = Math.min(PRE_TRIM_COPY_BYTES_MAX, (long) (preTrimCopyBudgetRatio(usedRatio) * logBytesMax));
         long deletableIndex =
                 usedRatio >= config.hardTrimRatio() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
@@ -338,7 +338,8 @@ public final class LogRetention {
         Consumer<Boolean> copy = released -> {
             phases.endPhase("release");
             if (released && trims) {
-                copier.copy(bounded, plan.map(TrimPlan::topicsToSave).orElse(List.of()), copyBytesMax, trim);
+                copier.copy(
+                        bounded, plan.map(TrimPlan::backlogsToSaveBeforeTrim).orElse(List.of()), copyBytesMax, trim);
             } else {
                 trim.accept(queues.trimIndex());
             }
@@ -363,7 +364,7 @@ public final class LogRetention {
      * Returns how much may be copied before the next trim, as a fraction of the maximum log size. A trim that waits for
      * the backup begins at the hard threshold, so its copies must leave the space above that threshold to sends.
      */
-    private double copyBudgetRatio(double usedRatio) {
+    private double preTrimCopyBudgetRatio(double usedRatio) {
         return waitingForBackup
                 ? Math.min(COPY_BUDGET_RATIO_MAX, Math.max(COPY_BUDGET_RATIO_MIN, config.hardTrimRatio() - usedRatio))
                 : COPY_BUDGET_RATIO_MAX;
@@ -393,12 +394,12 @@ public final class LogRetention {
     private SizeTrim plan(long wantedIndex, RaftStatus status, double usedRatio, long logBytesMax) {
         ReserveAllocation allocation = reserves.refresh();
         TrimPlan plan = allocation.planTrim(Math.max(wantedIndex, queues.trimIndex()));
-        List<TopicBacklog> blockers = plan.blockers();
+        List<TopicBacklog> blockers = plan.topicsBlockingTrim();
         long blockedIndex =
                 blockers.isEmpty() ? Long.MAX_VALUE : blockers.get(0).oldestUnreadLogIndex();
         // After waiting for the backup, even a blocked trim can free enough space for all other topics.
-        long sufficientIndex =
-                indexToShrinkTo(config.hardTrimRatio() - LogSpaceGate.REOPEN_MARGIN, status, logBytesMax);
+        long sufficientIndex = indexToShrinkTo(
+                config.hardTrimRatio() - LogSpaceGate.RESUME_SENDS_HYSTERESIS_RATIO, status, logBytesMax);
         boolean staysFull = blockedIndex <= Math.max(sufficientIndex, queues.trimIndex());
         gate.onTrimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, usedRatio);
         return new SizeTrim(Math.min(wantedIndex, blockedIndex - 1), allocation, plan);
@@ -407,14 +408,15 @@ public final class LogRetention {
     private void propose(
             long nowMillis, long upToIndex, double usedRatio, BooleanSupplier planIsCurrent, PhaseTimer phases) {
         proposing = true;
-        preTrimHook.beforeTrim(lossFinder.findTrimLosses(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
-            if (planIsCurrent.getAsBoolean()) {
-                phases.endPhase("deadLetter");
-                trim(nowMillis, upToIndex, usedRatio, phases);
-            } else {
-                proposing = false;
-            }
-        });
+        preTrimHook.beforeTrim(
+                lossFinder.findTrimLosses(upToIndex, nowMillis), this::isLogTooFullForDeadLettering, () -> {
+                    if (planIsCurrent.getAsBoolean()) {
+                        phases.endPhase("deadLetter");
+                        trim(nowMillis, upToIndex, usedRatio, phases);
+                    } else {
+                        proposing = false;
+                    }
+                });
     }
 
     /**
@@ -422,8 +424,8 @@ public final class LogRetention {
      * trim is prepared, so dead letters may use half of the space above that size. The rest is for acknowledgements and
      * the trim itself.
      */
-    private boolean isFullForDeadLetters() {
-        return gate.logUsedRatio() >= (1 + config.rejectRatio()) / 2;
+    private boolean isLogTooFullForDeadLettering() {
+        return gate.logUsedRatio() >= (1 + config.rejectSendsAtUsedRatio()) / 2;
     }
 
     private void trim(long nowMillis, long upToIndex, double usedRatio, PhaseTimer phases) {
@@ -455,7 +457,7 @@ public final class LogRetention {
             long first = low;
             while (low < high) {
                 long middle = low == first ? low : low + (high - low) / 2;
-                OptionalLong time = timeAt(middle, high);
+                OptionalLong time = entryTimestampAt(middle, high);
                 if (time.isPresent() && time.getAsLong() < cutoffMillis) {
                     low = middle + 1;
                 } else {
@@ -470,7 +472,7 @@ public final class LogRetention {
     }
 
     /** Returns the time of the first command in [index, endIndex); empty if one small read finds none. */
-    private OptionalLong timeAt(long index, long endIndex) {
+    private OptionalLong entryTimestampAt(long index, long endIndex) {
         List<LogEntry> entries = messageLog.readBlocking(index, TIMESTAMP_READ_BYTES);
         for (LogEntry entry : entries) {
             if (entry.index() < endIndex && entry.type() == EntryType.COMMAND) {

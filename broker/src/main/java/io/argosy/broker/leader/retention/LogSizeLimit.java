@@ -4,7 +4,7 @@ package io.argosy.broker.leader.retention;
 public final class LogSizeLimit implements LogCapacity {
 
     /** Bounds the size of the state store, and so of snapshots. */
-    private static final long OVERFLOW_BYTES_MAX = 64L << 30;
+    private static final long BYTES_BEYOND_RESERVES_MAX = 64L << 30;
 
     private final LogCapacity diskCapacity;
     private volatile long maxBytes;
@@ -42,11 +42,11 @@ public final class LogSizeLimit implements LogCapacity {
      * half times its size, which includes the reserve pool and the pending messages.
      */
     @Override
-    public long overflowBytes(long logBytes, long spareBytes) {
+    public long spareBytesBeyondReserves(long logBytes, long spareBytes) {
         long limit = maxBytes;
         long disk = diskCapacity.logBytesMax(logBytes, spareBytes);
         long half = Math.max(0, Math.max(0, disk - limit) - limit / 2) / 2;
-        return Math.min(OVERFLOW_BYTES_MAX, limit > 0 ? Math.min(limit, half) : half);
+        return Math.min(BYTES_BEYOND_RESERVES_MAX, limit > 0 ? Math.min(limit, half) : half);
     }
 
     @Override

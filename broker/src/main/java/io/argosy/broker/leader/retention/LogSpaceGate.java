@@ -28,7 +28,7 @@ public final class LogSpaceGate implements WriteGate {
     private static final Logger log = LoggerFactory.getLogger(LogSpaceGate.class);
 
     /** To avoid flapping, sends resume only this far below the threshold, as a fraction of the log's capacity. */
-    static final double REOPEN_MARGIN = 0.02;
+    static final double RESUME_SENDS_HYSTERESIS_RATIO = 0.02;
 
     private final RaftNode raft;
     private final RetentionConfig config;
@@ -39,9 +39,9 @@ public final class LogSpaceGate implements WriteGate {
     private volatile boolean trimWaitsForBackup;
     private volatile Optional<String> logFullError = Optional.empty();
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
-    private volatile Map<Integer, WriteBlockedTopic> trimBlockers = Map.of();
+    private volatile Map<Integer, WriteBlockedTopic> topicsBlockingTrim = Map.of();
     /** The error text for topics without a reserve; empty while they accept messages. */
-    private volatile Optional<String> noReserveError = Optional.empty();
+    private volatile Optional<String> errorForTopicsWithoutReserve = Optional.empty();
 
     /** @param trimProblem tells why a trim cannot continue, if it has to copy a message that cannot be read */
     LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
@@ -57,7 +57,7 @@ public final class LogSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
-        Map<Integer, WriteBlockedTopic> now = trimBlockers;
+        Map<Integer, WriteBlockedTopic> now = topicsBlockingTrim;
         if (now.isEmpty()) {
             return Optional.empty();
         }
@@ -67,13 +67,13 @@ public final class LogSpaceGate implements WriteGate {
         }
         return topic.reserveBytes() > 0
                 ? Optional.empty()
-                : noReserveError.map(
+                : errorForTopicsWithoutReserve.map(
                         reason -> appendTrimProblem("topic " + topic.name() + " rejects new messages: " + reason));
     }
 
     /** Adds why the log is not trimmed. Producers of all topics get this text, so it must not contain names. */
     private String appendTrimProblem(String reason) {
-        if (!trimBlockers.isEmpty()) {
+        if (!topicsBlockingTrim.isEmpty()) {
             return reason
                     + "; unread messages of a topic with --when-full refuse block the trim, and 'argosy cluster status'"
                     + " shows an operator which topic";
@@ -85,7 +85,7 @@ public final class LogSpaceGate implements WriteGate {
 
     /** Returns the topics whose unread messages block the trim. Only the leader knows them. */
     public List<WriteBlockedTopic> fullTopics() {
-        return List.copyOf(trimBlockers.values());
+        return List.copyOf(topicsBlockingTrim.values());
     }
 
     /** Returns the size of the log at the last retention check, as a fraction of its capacity. */
@@ -97,8 +97,8 @@ public final class LogSpaceGate implements WriteGate {
      * Returns the space that is left for sends while a trim is due; otherwise empty. Sends never wait for the backup, so
      * a trim that does is due only from the hard threshold.
      */
-    OptionalLong bytesLeftDuringTrim() {
-        double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.trimRatio();
+    OptionalLong freeBytesWhileTrimIsDue() {
+        double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.trimAtUsedRatio();
         return logUsedRatio < threshold ? OptionalLong.empty() : OptionalLong.of(bytesUntilFull);
     }
 
@@ -109,14 +109,15 @@ public final class LogSpaceGate implements WriteGate {
     /** Opens or closes the gate for all topics, according to the size of the log. */
     synchronized void onLogMeasured(long logBytes, long logBytesMax) {
         double share = (double) logBytes / logBytesMax;
-        bytesUntilFull = (long) (config.rejectRatio() * logBytesMax) - logBytes;
+        bytesUntilFull = (long) (config.rejectSendsAtUsedRatio() * logBytesMax) - logBytes;
         logUsedRatio = share;
-        if (logFullError.isEmpty() && share >= config.rejectRatio()) {
+        if (logFullError.isEmpty() && share >= config.rejectSendsAtUsedRatio()) {
             logFullError = Optional.of(config.capacity().describeLimit() + ". The log has " + logBytes + " bytes; at "
-                    + (long) (config.rejectRatio() * logBytesMax) + ", messages to all topics are rejected");
+                    + (long) (config.rejectSendsAtUsedRatio() * logBytesMax) + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
-        } else if (logFullError.isPresent() && share < config.rejectRatio() - REOPEN_MARGIN) {
+        } else if (logFullError.isPresent()
+                && share < config.rejectSendsAtUsedRatio() - RESUME_SENDS_HYSTERESIS_RATIO) {
             logFullError = Optional.empty();
             raft.setRejectsWrites(false);
             log.info("messages are accepted again bytes={} max={}", logBytes, logBytesMax);
@@ -137,11 +138,11 @@ public final class LogSpaceGate implements WriteGate {
      * @param share the size of the log, as a fraction of its capacity
      */
     void onTrimPlanned(List<TopicBacklog> blocking, boolean reservesAtRisk, double share) {
-        Map<Integer, WriteBlockedTopic> before = trimBlockers;
+        Map<Integer, WriteBlockedTopic> before = topicsBlockingTrim;
         Map<Integer, WriteBlockedTopic> now = new LinkedHashMap<>();
         blocking.forEach(backlog ->
                 now.put(backlog.topic().topicId(), new WriteBlockedTopic(backlog.topic(), backlog.slowestGroup(), 0)));
-        trimBlockers = now;
+        topicsBlockingTrim = now;
         now.forEach((topicId, topic) -> {
             if (!before.containsKey(topicId)) {
                 log.warn("{}", topic.reason());
@@ -155,14 +156,15 @@ public final class LogSpaceGate implements WriteGate {
             }
         });
 
-        double threshold = config.hardTrimRatio() - (noReserveError.isPresent() ? REOPEN_MARGIN : 0);
+        double threshold =
+                config.hardTrimRatio() - (errorForTopicsWithoutReserve.isPresent() ? RESUME_SENDS_HYSTERESIS_RATIO : 0);
         boolean closes = reservesAtRisk && !now.isEmpty() && share >= threshold;
-        if (closes && noReserveError.isEmpty()) {
-            noReserveError = Optional.of("the log has reached " + Math.round(100 * config.hardTrimRatio())
+        if (closes && errorForTopicsWithoutReserve.isEmpty()) {
+            errorForTopicsWithoutReserve = Optional.of("the log has reached " + Math.round(100 * config.hardTrimRatio())
                     + "% of its limit and cannot be trimmed, so only topics with a reserve accept messages");
             log.error("messages to topics without a reserve are rejected, the log cannot be trimmed share={}", share);
-        } else if (!closes && noReserveError.isPresent()) {
-            noReserveError = Optional.empty();
+        } else if (!closes && errorForTopicsWithoutReserve.isPresent()) {
+            errorForTopicsWithoutReserve = Optional.empty();
             log.info("messages to topics without a reserve are accepted again");
         }
     }

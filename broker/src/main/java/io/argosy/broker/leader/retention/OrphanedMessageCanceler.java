@@ -22,14 +22,14 @@ public final class OrphanedMessageCanceler {
     private static final int MESSAGES_MAX = 2000;
     private static final long BYTES_MAX = 16 << 20;
 
-    private static final DueTicket START = new DueTicket(0, 0);
+    private static final DueTicket INITIAL_SCAN_CURSOR = new DueTicket(0, 0);
 
     private final ReplicatedState state;
     private final CommandProposer proposer;
     private final BooleanSupplier scanNeeded;
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private DueTicket scanCursor = START;
+    private DueTicket scanCursor = INITIAL_SCAN_CURSOR;
 
     /** @param scanNeeded whether this replica is the leader, and other topics may need the space */
     public OrphanedMessageCanceler(
@@ -52,8 +52,8 @@ public final class OrphanedMessageCanceler {
         }
         List<DueTicket> tickets = new ArrayList<>();
         state.pending().scan(scanCursor, Long.MAX_VALUE, due -> tickets.add(due) && tickets.size() < MESSAGES_MAX);
-        scanCursor = START;
-        LongFunction<Optional<PendingMessage>> finder = state.pending().cachingFinder();
+        scanCursor = INITIAL_SCAN_CURSOR;
+        LongFunction<Optional<PendingMessage>> finder = state.pending().cachingMessageLookup();
         long bytes = 0;
         for (int i = 0; i < tickets.size() && bytes < BYTES_MAX; i++) {
             DueTicket due = tickets.get(i);

@@ -28,7 +28,7 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
     private static final long UNPACKED_BATCH_BYTES_MAX = 32 << 20;
 
     @Override
-    public Step next(long fromIndex, long upToIndex, long bytesMax) {
+    public Step nextCopyStep(long fromIndex, long upToIndex, long bytesMax) {
         CopyCommandBuilder step = new CopyCommandBuilder(upToIndex, bytesMax);
         Optional<String> problem = Optional.empty();
         try {
@@ -65,7 +65,7 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
         /** The size of the command in the log. */
         private long bytes;
 
-        private long stateBytes;
+        private long stateStoreBytes;
         private long firstIndex = Long.MAX_VALUE;
         /** The index up to which the log can be trimmed once this command is applied. */
         private long trimmableUpToIndex;
@@ -89,7 +89,7 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
             // Never split a producer's batch across two commands, even if this command is full. A command copies either
             // the whole batch or its individual messages, whichever is smaller. After a split, each command could
             // choose individual messages, although together they are larger than the batch.
-            if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compactBatch.isPresent())) {
+            if ((bytes >= bytesMax || stateStoreBytes >= ENTRY_BYTES) && !(sameEntry && compactBatch.isPresent())) {
                 trimmableUpToIndex = message.logIndex() - 1;
                 return false;
             }
@@ -100,12 +100,12 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
             PendingMessage whole = PendingMessageReader.loadPayload(message, batch);
             messages.add(new CopyPendingToStore.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
             bytes += CopyPendingToStore.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
-            stateBytes +=
+            stateStoreBytes +=
                     CopyPendingToStore.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
             if (compactBatch.isPresent() && bytes - bytesBeforeBatch > batch.sizeBytes()) {
                 messages.subList(messageCountBeforeBatch, messages.size()).clear();
                 batches.add(new CopyPendingToStore.Batch(currentLogIndex, compactBatch.get()));
-                stateBytes += batch.expandedBytes() - (bytes - bytesBeforeBatch);
+                stateStoreBytes += batch.expandedBytes() - (bytes - bytesBeforeBatch);
                 bytes = bytesBeforeBatch + batch.sizeBytes();
                 wholeBatchCopied = true;
             }

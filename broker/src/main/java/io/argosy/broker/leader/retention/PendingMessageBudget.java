@@ -23,12 +23,13 @@ public final class PendingMessageBudget {
     private static final long BYTES_MAX = 32L << 30;
 
     /** The shares are computed again every second, and when the totals have changed by this part of the budget. */
-    private static final int RECOMPUTE_STEPS = 256;
+    private static final int USAGE_QUANTIZATION_STEPS = 256;
 
     /** Stands for the topic of the messages from before feature level 17. */
     private static final int UNKNOWN_TOPIC = -1;
 
-    private record SharesCacheKey(ReservePool pool, long second, long messageSteps, long byteSteps) {}
+    private record SharesCacheKey(
+            ReservePool pool, long epochSecond, long quantizedMessageCount, long quantizedBytes) {}
 
     private record Shares(SharesCacheKey cacheKey, SharedBudget messages, SharedBudget bytes) {}
 
@@ -74,14 +75,14 @@ public final class PendingMessageBudget {
         SharesCacheKey basis = new SharesCacheKey(
                 now,
                 clock.millis() / 1000,
-                all.messages() * RECOMPUTE_STEPS / messagesMax,
-                all.bytes() * RECOMPUTE_STEPS / (bytesMax + 1));
+                all.messages() * USAGE_QUANTIZATION_STEPS / messagesMax,
+                all.bytes() * USAGE_QUANTIZATION_STEPS / (bytesMax + 1));
         Shares known = shares;
         if (known == null || !known.cacheKey.equals(basis)) {
             known = new Shares(
                     basis,
-                    computeShares(now, messagesMax, Totals::messages),
-                    computeShares(now, bytesMax, Totals::bytes));
+                    divideBudgetAmongTopics(now, messagesMax, Totals::messages),
+                    divideBudgetAmongTopics(now, bytesMax, Totals::bytes));
             shares = known;
         }
         int topicId = topic.topicId();
@@ -108,7 +109,7 @@ public final class PendingMessageBudget {
                         : ". All topics share a quarter of the log's limit, up to " + ByteSizes.format(BYTES_MAX)));
     }
 
-    private SharedBudget computeShares(ReservePool now, long budget, ToLongFunction<Totals> amount) {
+    private SharedBudget divideBudgetAmongTopics(ReservePool now, long budget, ToLongFunction<Totals> amount) {
         List<SharedBudget.Usage> uses = new ArrayList<>();
         state.pending()
                 .totalsByTopic()
@@ -118,7 +119,7 @@ public final class PendingMessageBudget {
                 now,
                 UNKNOWN_TOPIC,
                 Math.max(0, amount.applyAsLong(state.pending().totals()) - counted)));
-        return now.computeShares(budget, uses);
+        return now.divideBudgetAmongTopics(budget, uses);
     }
 
     /** A topic that no longer exists counts as a namespace of its own, under a name that no namespace can have. */

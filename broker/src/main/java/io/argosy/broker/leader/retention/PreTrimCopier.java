@@ -30,8 +30,8 @@ public final class PreTrimCopier {
 
     private static final Logger log = LoggerFactory.getLogger(PreTrimCopier.class);
 
-    static final long STEP_BYTES_MIN = 256 << 10;
-    static final long STEP_BYTES_MAX = 8 << 20;
+    static final long BYTES_PER_COPY_STEP_MIN = 256 << 10;
+    static final long BYTES_PER_COPY_STEP_MAX = 8 << 20;
 
     private final CommandProposer proposer;
     private final ReplicatedState state;
@@ -86,35 +86,35 @@ public final class PreTrimCopier {
     void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer onDone) {
         CopySource unread = new UnreadCopySource(state, messageLog, toSave, upToIndex, clock);
         long trimIndex = state.queues().trimIndex();
-        List<Progress> sources = Stream.of(pendingMessageSource, unread)
-                .map(source -> new Progress(source, trimIndex))
+        List<SourceProgress> sources = Stream.of(pendingMessageSource, unread)
+                .map(source -> new SourceProgress(source, trimIndex))
                 .toList();
-        new Run(sources, upToIndex, bytesMax, onDone).copyNext();
+        new CopyRun(sources, upToIndex, bytesMax, onDone).copyNext();
     }
 
     /** How far one source has come in a run. */
-    private static final class Progress {
+    private static final class SourceProgress {
         final CopySource source;
         long trimmableUpToIndex;
         boolean started;
 
-        Progress(CopySource source, long trimmableUpToIndex) {
+        SourceProgress(CopySource source, long trimmableUpToIndex) {
             this.source = source;
             this.trimmableUpToIndex = trimmableUpToIndex;
         }
     }
 
     /** The copying before one trim. Its steps run one after another, on changing threads. */
-    private final class Run {
+    private final class CopyRun {
 
-        private final List<Progress> sources;
+        private final List<SourceProgress> sources;
         private final LongConsumer onDone;
         private long upToIndex;
         private long bytesLeft;
-        private long stepBytes = STEP_BYTES_MIN;
+        private long stepBytes = BYTES_PER_COPY_STEP_MIN;
         private Optional<String> detectedProblem = Optional.empty();
 
-        Run(List<Progress> sources, long upToIndex, long bytesMax, LongConsumer onDone) {
+        CopyRun(List<SourceProgress> sources, long upToIndex, long bytesMax, LongConsumer onDone) {
             this.sources = sources;
             this.upToIndex = upToIndex;
             this.bytesLeft = bytesMax;
@@ -123,29 +123,29 @@ public final class PreTrimCopier {
 
         /** Advances the source that holds the trim back the most, until a command is needed or the run is over. */
         void copyNext() {
-            Progress last = slowestSource();
+            SourceProgress last = slowestSource();
             while (last.trimmableUpToIndex < upToIndex && (bytesLeft > 0 || !last.started)) {
                 long startNanos = timers.nanoTime();
                 long startLogBytes = logBytes();
-                CopySource.Step step = last.source.next(
+                CopySource.Step step = last.source.nextCopyStep(
                         last.trimmableUpToIndex + 1, upToIndex, Math.max(1, Math.min(stepBytes, bytesLeft)));
                 last.started = true;
-                last.trimmableUpToIndex = Math.max(last.trimmableUpToIndex, step.trimLimitBefore());
+                last.trimmableUpToIndex = Math.max(last.trimmableUpToIndex, step.trimmableIndexBeforeCopy());
                 if (step.problem().isPresent()) {
                     detectedProblem = step.problem();
-                    upToIndex = Math.min(upToIndex, step.trimLimitAfter());
+                    upToIndex = Math.min(upToIndex, step.trimmableIndexAfterCopy());
                 }
                 if (step.command().isPresent()) {
                     propose(last, step, startNanos, startLogBytes);
                     return;
                 }
-                last.trimmableUpToIndex = step.trimLimitAfter();
+                last.trimmableUpToIndex = step.trimmableIndexAfterCopy();
                 last = slowestSource();
             }
             finish();
         }
 
-        private void propose(Progress source, CopySource.Step step, long startNanos, long startLogBytes) {
+        private void propose(SourceProgress source, CopySource.Step step, long startNanos, long startLogBytes) {
             proposer.propose(
                     step.command().orElseThrow(),
                     outcome -> workers.execute(() -> {
@@ -157,15 +157,17 @@ public final class PreTrimCopier {
                             finish();
                             return;
                         }
-                        source.trimmableUpToIndex = step.trimLimitAfter();
+                        source.trimmableUpToIndex = step.trimmableIndexAfterCopy();
                         bytesLeft -= step.bytes();
                         adjustStepSize(logBytes() - startLogBytes - step.bytes(), timers.nanoTime() - startNanos);
                     }));
         }
 
         private void adjustStepSize(long othersBytes, long tookNanos) {
-            stepBytes = Math.max(STEP_BYTES_MIN, Math.min(STEP_BYTES_MAX, 2 * othersBytes));
-            if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && slowestSource().trimmableUpToIndex < upToIndex) {
+            stepBytes = Math.max(BYTES_PER_COPY_STEP_MIN, Math.min(BYTES_PER_COPY_STEP_MAX, 2 * othersBytes));
+            if (stepBytes == BYTES_PER_COPY_STEP_MIN
+                    && bytesLeft > 0
+                    && slowestSource().trimmableUpToIndex < upToIndex) {
                 timers.schedule(tookNanos, () -> workers.execute(this::copyNext));
             } else {
                 copyNext();
@@ -180,7 +182,7 @@ public final class PreTrimCopier {
             onDone.accept(Math.min(upToIndex, slowestSource().trimmableUpToIndex));
         }
 
-        private Progress slowestSource() {
+        private SourceProgress slowestSource() {
             return sources.stream()
                     .min(Comparator.comparingLong(progress -> progress.trimmableUpToIndex))
                     .orElseThrow();

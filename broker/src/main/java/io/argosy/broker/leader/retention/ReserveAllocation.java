@@ -28,7 +28,7 @@ public final class ReserveAllocation {
      * @param reserveBytes the reserve that is in effect
      * @param neededBytes the space that all its unread messages need
      */
-    record Demand(
+    record TopicSpaceDemand(
             TopicBacklog backlog, String namespace, long reserveBytes, long neededBytes, boolean hasSavedMessages) {
         TopicView topic() {
             return backlog.topic();
@@ -38,7 +38,7 @@ public final class ReserveAllocation {
             return topic().topicId();
         }
 
-        long excessBytes() {
+        long bytesNeededBeyondReserve() {
             return Math.max(0, neededBytes - reserveBytes);
         }
 
@@ -51,18 +51,19 @@ public final class ReserveAllocation {
         }
     }
 
-    private static final Comparator<Demand> SMALLEST_FIRST =
-            Comparator.comparingLong(Demand::excessBytes).thenComparingInt(Demand::topicId);
+    private static final Comparator<TopicSpaceDemand> SMALLEST_FIRST = Comparator.comparingLong(
+                    TopicSpaceDemand::bytesNeededBeyondReserve)
+            .thenComparingInt(TopicSpaceDemand::topicId);
 
     /** The allocation of a replica that has not computed one. It knows no topics. */
-    public static final ReserveAllocation NONE = withoutPool(List.of());
+    public static final ReserveAllocation NONE = withoutReservePool(List.of());
 
     private final boolean enabled;
     private final long poolBytes;
     private final long reservedBytes;
-    private final Map<Integer, Demand> demands = new LinkedHashMap<>();
+    private final Map<Integer, TopicSpaceDemand> demands = new LinkedHashMap<>();
     private final FairShares shares;
-    private final Map<Integer, Long> rejectThresholds;
+    private final Map<Integer, Long> sendRejectionThresholdsByTopic;
     private final Set<Integer> protectedTopicIds = new HashSet<>();
 
     /** @param enabled whether the feature level allows messages to be saved */
@@ -70,24 +71,28 @@ public final class ReserveAllocation {
             boolean enabled,
             long poolBytes,
             long overflowBytes,
-            Map<Integer, Long> rejectThresholds,
-            List<Demand> all) {
-        this.rejectThresholds = rejectThresholds;
+            Map<Integer, Long> sendRejectionThresholdsByTopic,
+            List<TopicSpaceDemand> all) {
+        this.sendRejectionThresholdsByTopic = sendRejectionThresholdsByTopic;
         this.enabled = enabled;
         this.poolBytes = poolBytes;
         all.forEach(demand -> demands.put(demand.topicId(), demand));
-        reservedBytes = all.stream().mapToLong(Demand::reserveBytes).sum();
-        List<Demand> live = all.stream()
+        reservedBytes = all.stream().mapToLong(TopicSpaceDemand::reserveBytes).sum();
+        List<TopicSpaceDemand> live = all.stream()
                 .filter(demand -> enabled && !demand.topic().isDeleted())
                 .toList();
         shares = new FairShares(
                 poolBytes - reservedBytes,
                 live.stream()
                         .filter(demand -> !demand.topic().rejectsWhenFull())
-                        .map(demand -> new FairShares.Claim(demand.topicId(), demand.namespace, demand.excessBytes()))
+                        .map(demand -> new FairShares.Claim(
+                                demand.topicId(), demand.namespace, demand.bytesNeededBeyondReserve()))
                         .toList());
-        live.stream().map(Demand::topicId).filter(shares::isGranted).forEach(protectedTopicIds::add);
-        List<Demand> rejecting = live.stream()
+        live.stream()
+                .map(TopicSpaceDemand::topicId)
+                .filter(shares::isClaimGranted)
+                .forEach(protectedTopicIds::add);
+        List<TopicSpaceDemand> rejecting = live.stream()
                 .filter(demand -> demand.topic().rejectsWhenFull())
                 .sorted(SMALLEST_FIRST)
                 .toList();
@@ -95,24 +100,24 @@ public final class ReserveAllocation {
     }
 
     /** Returns the allocation below feature level 16, where nothing is saved. */
-    static ReserveAllocation withoutPool(List<TopicBacklog> backlogs) {
+    static ReserveAllocation withoutReservePool(List<TopicBacklog> backlogs) {
         return new ReserveAllocation(
                 false,
                 0,
                 0,
                 Map.of(),
                 backlogs.stream()
-                        .map(backlog -> new Demand(backlog, "", 0, 0, false))
+                        .map(backlog -> new TopicSpaceDemand(backlog, "", 0, 0, false))
                         .toList());
     }
 
     /** Takes the demands in order, and skips each one whose excess no longer fits into the given space. */
-    private static List<Demand> demandsThatFit(List<Demand> candidates, long bytes) {
-        List<Demand> taken = new ArrayList<>();
+    private static List<TopicSpaceDemand> demandsThatFit(List<TopicSpaceDemand> candidates, long bytes) {
+        List<TopicSpaceDemand> taken = new ArrayList<>();
         long left = bytes;
-        for (Demand demand : candidates) {
-            if (demand.excessBytes() <= left) {
-                left -= demand.excessBytes();
+        for (TopicSpaceDemand demand : candidates) {
+            if (demand.bytesNeededBeyondReserve() <= left) {
+                left -= demand.bytesNeededBeyondReserve();
                 taken.add(demand);
             }
         }
@@ -136,24 +141,24 @@ public final class ReserveAllocation {
     /** Returns the unread bytes of all protected topics, whether or not they are saved yet. */
     public long usedBytes() {
         return demands.values().stream()
-                .filter(demand -> isProtected(demand.topicId()))
-                .mapToLong(Demand::neededBytes)
+                .filter(demand -> isBacklogProtectedFromTrim(demand.topicId()))
+                .mapToLong(TopicSpaceDemand::neededBytes)
                 .sum();
     }
 
     /** Returns the measurements on which the allocation is based. */
     public List<TopicBacklog> backlogs() {
-        return demands.values().stream().map(Demand::backlog).toList();
+        return demands.values().stream().map(TopicSpaceDemand::backlog).toList();
     }
 
     /** Returns whether the topic is protected; false if the allocation does not know it. */
-    public boolean isProtected(int topicId) {
+    public boolean isBacklogProtectedFromTrim(int topicId) {
         return protectedTopicIds.contains(topicId);
     }
 
     /** Returns whether the topic's unread messages block a trim if they are not protected. */
     boolean blocksTrim(int topicId) {
-        Demand demand = demands.get(topicId);
+        TopicSpaceDemand demand = demands.get(topicId);
         return demand != null && demand.blocksTrim();
     }
 
@@ -162,10 +167,11 @@ public final class ReserveAllocation {
      * rejects sends at this size. Returns 0 if the allocation does not know the topic.
      */
     public long poolShareBytes(int topicId) {
-        Demand demand = demands.get(topicId);
+        TopicSpaceDemand demand = demands.get(topicId);
         return demand == null
                 ? 0
-                : demand.reserveBytes + rejectThresholds.getOrDefault(topicId, shares.shareBytes(topicId));
+                : demand.reserveBytes
+                        + sendRejectionThresholdsByTopic.getOrDefault(topicId, shares.shareBytes(topicId));
     }
 
     /**
@@ -176,26 +182,26 @@ public final class ReserveAllocation {
      * @param upToIndex the log index up to which messages are or will be trimmed; at least the current trim index
      */
     public TrimPlan planTrim(long upToIndex) {
-        List<Demand> saved = new ArrayList<>();
-        List<Demand> unprotected = new ArrayList<>();
+        List<TopicSpaceDemand> saved = new ArrayList<>();
+        List<TopicSpaceDemand> unprotected = new ArrayList<>();
         long freeBytes = poolBytes - reservedBytes;
-        for (Demand demand : demands.values()) {
+        for (TopicSpaceDemand demand : demands.values()) {
             if (demand.backlog.hasUnread() && demand.backlog.oldestUnreadLogIndex() <= upToIndex) {
-                (isProtected(demand.topicId()) ? saved : unprotected).add(demand);
-                freeBytes -= shares.isGranted(demand.topicId()) ? demand.excessBytes() : 0;
+                (isBacklogProtectedFromTrim(demand.topicId()) ? saved : unprotected).add(demand);
+                freeBytes -= shares.isClaimGranted(demand.topicId()) ? demand.bytesNeededBeyondReserve() : 0;
             }
         }
-        unprotected.sort(Comparator.comparing((Demand demand) -> !demand.hasSavedMessages)
+        unprotected.sort(Comparator.comparing((TopicSpaceDemand demand) -> !demand.hasSavedMessages)
                 .thenComparing(SMALLEST_FIRST));
-        List<Demand> tolerated = enabled ? demandsThatFit(unprotected, freeBytes) : List.of();
+        List<TopicSpaceDemand> tolerated = enabled ? demandsThatFit(unprotected, freeBytes) : List.of();
         saved.addAll(tolerated);
         Set<Integer> toleratedIds = new HashSet<>();
         tolerated.forEach(demand -> toleratedIds.add(demand.topicId()));
         return new TrimPlan(
-                saved.stream().map(Demand::backlog).toList(),
+                saved.stream().map(TopicSpaceDemand::backlog).toList(),
                 unprotected.stream()
                         .filter(demand -> demand.blocksTrim() && !toleratedIds.contains(demand.topicId()))
-                        .map(Demand::backlog)
+                        .map(TopicSpaceDemand::backlog)
                         .sorted(Comparator.comparingLong(TopicBacklog::oldestUnreadLogIndex))
                         .toList());
     }

@@ -77,7 +77,7 @@ public final class ReserveAllocator {
                 status.logBytes(), status.spareSegmentBytes() + totalSavedMessageBytes.getAsLong());
         return poolBytes.updateAndGet(previous -> capacity.isFixed()
                 ? ReservePool.poolBytesFor(logBytesMax)
-                : ReservePool.stablePoolBytesFor(logBytesMax, previous));
+                : ReservePool.poolBytesWithHysteresis(logBytesMax, previous));
     }
 
     /** Returns the pool as last measured, without blocking. Until the first measurement, it has its maximum size. */
@@ -86,14 +86,15 @@ public final class ReserveAllocator {
         return new ReservePool(bytes == UNMEASURED ? TopicLimits.RESERVE_BYTES_MAX : bytes, namespaces);
     }
 
-    /** Returns {@link ReservePool#savableBytes} for the given backlogs of all topics. */
-    public long savableBytes(TopicView topic, long reserveBytes, List<TopicBacklog> all) {
-        return new ReservePool(poolBytes(), namespaces).savableBytes(topic, reserveBytes, all, overflowBytes());
+    /** Returns {@link ReservePool#backlogBytesSavableFromTrim} for the given backlogs of all topics. */
+    public long backlogBytesSavableFromTrim(TopicView topic, long reserveBytes, List<TopicBacklog> all) {
+        return new ReservePool(poolBytes(), namespaces)
+                .backlogBytesSavableFromTrim(topic, reserveBytes, all, spareBytesBeyondReserves());
     }
 
-    private long overflowBytes() {
+    private long spareBytesBeyondReserves() {
         RaftStatus status = raft.status();
-        return capacity.overflowBytes(
+        return capacity.spareBytesBeyondReserves(
                 status.logBytes(), status.spareSegmentBytes() + totalSavedMessageBytes.getAsLong());
     }
 
@@ -132,7 +133,8 @@ public final class ReserveAllocator {
 
     private ReserveAllocation allocate(List<TopicBacklog> measured) {
         return state.features().isOn(Feature.RESERVES)
-                ? new ReservePool(poolBytes(), namespaces).allocate(measured, savedMessageBytesOfTopic, overflowBytes())
-                : ReserveAllocation.withoutPool(measured);
+                ? new ReservePool(poolBytes(), namespaces)
+                        .allocate(measured, savedMessageBytesOfTopic, spareBytesBeyondReserves())
+                : ReserveAllocation.withoutReservePool(measured);
     }
 }

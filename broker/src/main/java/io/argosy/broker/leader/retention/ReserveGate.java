@@ -41,7 +41,7 @@ public final class ReserveGate implements WriteGate {
      * Every so many calls, {@link #recheckBlockedTopics} measures the topics that accept messages too. An offset reset or a new consumer
      * group can fill a reserve without any send.
      */
-    static final int CHECKS_PER_SCAN = 10;
+    static final int CHECKS_BETWEEN_FULL_TOPIC_SCANS = 10;
 
     /** Topics that grow together reduce each other's shares, so the shares follow in steps of this part of the pool. */
     private static final int SHARE_UPDATES_PER_POOL = 16;
@@ -65,10 +65,10 @@ public final class ReserveGate implements WriteGate {
     private volatile Map<Integer, Long> poolShareBytesByTopic = Map.of();
 
     /** By topic ID, the reserves that are reduced because they no longer fit the pool or their namespace's limit. */
-    private volatile Map<Integer, Long> reducedReserves = Map.of();
+    private volatile Map<Integer, Long> reducedReserveBytesByTopic = Map.of();
 
     // Used only on the applier thread.
-    private final Set<TopicView> appendedTopics = new HashSet<>();
+    private final Set<TopicView> topicsWithNewMessages = new HashSet<>();
     private final Set<Integer> topicsGrownSinceShareUpdate = new HashSet<>();
     private long bytesSinceShareUpdate;
     private long appliedTerm;
@@ -91,10 +91,10 @@ public final class ReserveGate implements WriteGate {
         this.queues = state.queues();
         this.backlogs = backlogs;
         this.logSpace = logSpace;
-        this.throttle = new SendThrottle(logSpace::bytesLeftDuringTrim, timers);
+        this.throttle = new SendThrottle(logSpace::freeBytesWhileTrimIsDue, timers);
         this.leading = leading;
         queues.addAppendListener((topicId, queueId, maxOffset) ->
-                topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(appendedTopics::add));
+                topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(topicsWithNewMessages::add));
     }
 
     @Override
@@ -104,7 +104,7 @@ public final class ReserveGate implements WriteGate {
 
     @Override
     public Optional<String> rejectionReason(TopicView topic) {
-        Optional<WriteBlockedTopic> full = blockedTopic(topic);
+        Optional<WriteBlockedTopic> full = writeBlockOf(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);
     }
 
@@ -117,7 +117,7 @@ public final class ReserveGate implements WriteGate {
         throttle.respond(topicId, sizeBytes, response);
     }
 
-    private Optional<WriteBlockedTopic> blockedTopic(TopicView topic) {
+    private Optional<WriteBlockedTopic> writeBlockOf(TopicView topic) {
         Measurement last = topic.rejectsWhenFull() ? measurements.get(topic.topicId()) : null;
         if (last == null) {
             return Optional.empty();
@@ -133,7 +133,9 @@ public final class ReserveGate implements WriteGate {
         return Math.max(
                 1,
                 topic.reserveBytes() > 0
-                        ? Math.min(topic.reserveBytes(), reducedReserves.getOrDefault(topic.topicId(), Long.MAX_VALUE))
+                        ? Math.min(
+                                topic.reserveBytes(),
+                                reducedReserveBytesByTopic.getOrDefault(topic.topicId(), Long.MAX_VALUE))
                         : poolShareBytesByTopic.getOrDefault(topic.topicId(), Long.MAX_VALUE));
     }
 
@@ -156,7 +158,7 @@ public final class ReserveGate implements WriteGate {
     private List<WriteBlockedTopic> topicsAtLimit() {
         return measurements.keySet().stream()
                 .filter(any -> leading.getAsBoolean())
-                .flatMap(topicId -> topics.topic(topicId).flatMap(this::blockedTopic).stream())
+                .flatMap(topicId -> topics.topic(topicId).flatMap(this::writeBlockOf).stream())
                 .sorted(Comparator.comparing(full -> full.topic().name()))
                 .toList();
     }
@@ -170,20 +172,20 @@ public final class ReserveGate implements WriteGate {
         if (term != appliedTerm) {
             appliedTerm = term;
             measureAllBacklogs();
-        } else if (!appendedTopics.isEmpty() && features.isOn(Feature.RESERVES)) {
+        } else if (!topicsWithNewMessages.isEmpty() && features.isOn(Feature.RESERVES)) {
             updatePoolSharesIfNeeded(entries);
-            for (TopicView topic : appendedTopics) {
-                if (blockedTopic(topic).isEmpty() && mayBeFull(topic)) {
+            for (TopicView topic : topicsWithNewMessages) {
+                if (writeBlockOf(topic).isEmpty() && mayBeFull(topic)) {
                     measureBacklog(topic);
                 }
             }
         }
-        appendedTopics.clear();
+        topicsWithNewMessages.clear();
     }
 
     private void updatePoolSharesIfNeeded(List<LogEntry> entries) {
         boolean lacksShare = false;
-        for (TopicView topic : appendedTopics) {
+        for (TopicView topic : topicsWithNewMessages) {
             if (topic.reserveBytes() == 0) {
                 topicsGrownSinceShareUpdate.add(topic.topicId());
                 lacksShare |= !poolShareBytesByTopic.containsKey(topic.topicId());
@@ -201,7 +203,7 @@ public final class ReserveGate implements WriteGate {
 
     private void updatePoolShares() {
         poolShareBytesByTopic = pool.get()
-                .rejectThresholds(
+                .sendRejectionThresholdsByTopic(
                         measurements.values().stream().map(Measurement::backlog).toList());
     }
 
@@ -210,7 +212,7 @@ public final class ReserveGate implements WriteGate {
         List<TopicView> reserved = measurements.isEmpty() ? List.of() : topics.topicsWithReserve();
         Map<Integer, Long> fitted = new HashMap<>(pool.get().effectiveReserves(reserved));
         reserved.forEach(topic -> fitted.remove(topic.topicId(), topic.reserveBytes()));
-        reducedReserves = fitted;
+        reducedReserveBytesByTopic = fitted;
     }
 
     private boolean mayBeFull(TopicView topic) {
@@ -225,9 +227,9 @@ public final class ReserveGate implements WriteGate {
      * thread that may block on the state store.
      */
     public void recheckBlockedTopics() {
-        if (leading.getAsBoolean() && ++checkCount % CHECKS_PER_SCAN == 0) {
+        if (leading.getAsBoolean() && ++checkCount % CHECKS_BETWEEN_FULL_TOPIC_SCANS == 0) {
             measureAllBacklogs();
-            logChanges();
+            logBlockedTopicChanges();
         } else {
             topicsAtLimit().forEach(full -> measureBacklog(full.topic()));
             updateLimits();
@@ -240,17 +242,17 @@ public final class ReserveGate implements WriteGate {
                 .removeIf(topicId ->
                         topics.topic(topicId).filter(TopicView::rejectsWhenFull).isEmpty());
         if (features.isOn(Feature.RESERVES)) {
-            topics.matching(TopicView::rejectsWhenFull).forEach(this::measureBacklog);
+            topics.topicsMatching(TopicView::rejectsWhenFull).forEach(this::measureBacklog);
         }
         updateLimits();
     }
 
     private void measureBacklog(TopicView topic) {
         long appendedBytes = queues.appendedBytes(topic.topicId());
-        measurements.put(topic.topicId(), new Measurement(backlogs.of(topic), appendedBytes));
+        measurements.put(topic.topicId(), new Measurement(backlogs.backlogOf(topic), appendedBytes));
     }
 
-    private void logChanges() {
+    private void logBlockedTopicChanges() {
         Set<String> now = new HashSet<>();
         for (WriteBlockedTopic full : topicsAtLimit()) {
             now.add(full.topic().name());

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.access.NamespaceReserves;
-import io.argosy.broker.leader.retention.ReserveAllocation.Demand;
+import io.argosy.broker.leader.retention.ReserveAllocation.TopicSpaceDemand;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import java.math.BigInteger;
@@ -29,7 +29,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * trim and compaction. The pool therefore grows at once, but shrinks only when it would exceed its regular size by a
      * quarter.
      */
-    static long stablePoolBytesFor(long logBytesMax, long previousBytes) {
+    static long poolBytesWithHysteresis(long logBytesMax, long previousBytes) {
         long regular = poolBytesFor(logBytesMax);
         return Math.max(regular, Math.min(previousBytes, regular + regular / 4));
     }
@@ -46,7 +46,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
                 true,
                 bytes,
                 Math.max(bytes, overflowBytes),
-                rejectThresholds(backlogs),
+                sendRejectionThresholdsByTopic(backlogs),
                 backlogs.stream()
                         .map(backlog -> {
                             TopicView topic = backlog.topic();
@@ -55,7 +55,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
                             long needed = backlog.sizesAreLowerBounds()
                                     ? Math.max(backlog.unreadBytes(), saved)
                                     : backlog.unreadBytes();
-                            return new Demand(
+                            return new TopicSpaceDemand(
                                     backlog,
                                     namespaceOf(topic),
                                     reserves.getOrDefault(topic.topicId(), 0L),
@@ -91,7 +91,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         return effectiveReserves(backlogs.stream().map(TopicBacklog::topic).toList());
     }
 
-    SharedBudget computeShares(long budget, List<SharedBudget.Usage> uses) {
+    SharedBudget divideBudgetAmongTopics(long budget, List<SharedBudget.Usage> uses) {
         return new SharedBudget(budget, !namespaces.namespaces().isEmpty(), uses);
     }
 
@@ -99,15 +99,15 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * Returns the unread bytes at which each {@code refuse} topic without a reserve rejects sends, by topic ID. These
      * topics divide a budget of the pool's size.
      */
-    Map<Integer, Long> rejectThresholds(List<TopicBacklog> backlogs) {
-        List<SharedBudget.Usage> uses = rejectingTopicUsage(backlogs);
-        SharedBudget budget = computeShares(bytes, uses);
+    Map<Integer, Long> sendRejectionThresholdsByTopic(List<TopicBacklog> backlogs) {
+        List<SharedBudget.Usage> uses = usageOfRejectWhenFullTopics(backlogs);
+        SharedBudget budget = divideBudgetAmongTopics(bytes, uses);
         Map<Integer, Long> shares = new HashMap<>();
         uses.forEach(use -> shares.put(use.topicId(), budget.shareOf(use.topicId(), use.namespace())));
         return shares;
     }
 
-    private List<SharedBudget.Usage> rejectingTopicUsage(List<TopicBacklog> backlogs) {
+    private List<SharedBudget.Usage> usageOfRejectWhenFullTopics(List<TopicBacklog> backlogs) {
         return backlogs.stream()
                 .filter(backlog ->
                         backlog.topic().rejectsWhenFull() && backlog.topic().reserveBytes() == 0)
@@ -118,10 +118,11 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
 
     /**
      * Returns the unread bytes that the topic could have as a {@code refuse} topic with the given reserve: its reserve
-     * plus the free overflow space, and at least its share. The budget of {@link #rejectThresholds} does not count as free,
+     * plus the free overflow space, and at least its share. The budget of {@link #sendRejectionThresholdsByTopic} does not count as free,
      * because sends can fill it at any time.
      */
-    long savableBytes(TopicView topic, long reserveBytes, List<TopicBacklog> backlogs, long overflowBytes) {
+    long backlogBytesSavableFromTrim(
+            TopicView topic, long reserveBytes, List<TopicBacklog> backlogs, long overflowBytes) {
         Map<Integer, Long> reserves = effectiveReservesOf(backlogs);
         long othersBytes = backlogs.stream()
                 .filter(other ->
@@ -135,7 +136,8 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         if (reserveBytes == 0) {
             return Math.max(
                     freeBytes,
-                    computeShares(bytes, rejectingTopicUsage(backlogs)).shareOf(topic.topicId(), namespaceOf(topic)));
+                    divideBudgetAmongTopics(bytes, usageOfRejectWhenFullTopics(backlogs))
+                            .shareOf(topic.topicId(), namespaceOf(topic)));
         }
         // A raised reserve is known to fit, whereas an existing one may be reduced.
         long fitted = Math.min(reserveBytes, reserves.getOrDefault(topic.topicId(), reserveBytes));
@@ -143,7 +145,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
     }
 
     String namespaceOf(TopicView topic) {
-        return namespaces.namespaces().of(topic.name());
+        return namespaces.namespaces().isolatedNamespaceOf(topic.name());
     }
 
     private static long scaleToLimit(long part, long total, long limit) {

@@ -7,9 +7,9 @@ import java.time.Duration;
  *
  * @param capacity the log capacity
  * @param segmentBytes the size of a segment, the unit in which the log shrinks
- * @param trimRatio the usage at which the oldest messages are deleted regardless of age; default 0.75
+ * @param trimAtUsedRatio the usage at which the oldest messages are deleted regardless of age; default 0.75
  * @param hardTrimRatio the usage at which a trim deletes more at once; default 0.85
- * @param rejectRatio the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
+ * @param rejectSendsAtUsedRatio the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
  *     trims
  * @param ageCheckInterval the interval between checks for expired messages; default 10 min. A shorter one is more precise
  *     but scans the queues more often
@@ -17,9 +17,9 @@ import java.time.Duration;
 public record RetentionConfig(
         LogCapacity capacity,
         long segmentBytes,
-        double trimRatio,
+        double trimAtUsedRatio,
         double hardTrimRatio,
-        double rejectRatio,
+        double rejectSendsAtUsedRatio,
         Duration ageCheckInterval) {
 
     /** The default fraction of the log capacity at which the oldest messages are deleted regardless of age. */
@@ -29,9 +29,12 @@ public record RetentionConfig(
         if (segmentBytes < 1) {
             throw new IllegalArgumentException("segmentBytes " + segmentBytes);
         }
-        if (!(0 < trimRatio && trimRatio < hardTrimRatio && hardTrimRatio < rejectRatio && rejectRatio <= 1)) {
-            throw new IllegalArgumentException("shares must ascend between 0 and 1: trim " + trimRatio + ", hard "
-                    + hardTrimRatio + ", refuse " + rejectRatio);
+        if (!(0 < trimAtUsedRatio
+                && trimAtUsedRatio < hardTrimRatio
+                && hardTrimRatio < rejectSendsAtUsedRatio
+                && rejectSendsAtUsedRatio <= 1)) {
+            throw new IllegalArgumentException("shares must ascend between 0 and 1: trim " + trimAtUsedRatio + ", hard "
+                    + hardTrimRatio + ", refuse " + rejectSendsAtUsedRatio);
         }
     }
 

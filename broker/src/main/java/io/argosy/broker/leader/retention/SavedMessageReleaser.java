@@ -33,8 +33,8 @@ final class SavedMessageReleaser {
 
     private final CommandProposer proposer;
     private final QueueIndex queues;
-    private final SavedMessageTable saved;
-    private final UnackedTrimLossFinder unacked;
+    private final SavedMessageTable savedMessageTable;
+    private final UnackedTrimLossFinder unackedLossFinder;
     private final PreTrimHook preTrimHook;
     private final BooleanSupplier logIsFull;
     private final Executor workers;
@@ -50,8 +50,8 @@ final class SavedMessageReleaser {
             InstantSource clock) {
         this.proposer = proposer;
         this.queues = state.queues();
-        this.saved = state.savedMessages();
-        this.unacked = new UnackedTrimLossFinder(state.consumerGroups(), queues);
+        this.savedMessageTable = state.savedMessages();
+        this.unackedLossFinder = new UnackedTrimLossFinder(state.consumerGroups(), queues);
         this.preTrimHook = preTrimHook;
         this.logIsFull = logIsFull;
         this.workers = workers;
@@ -81,7 +81,7 @@ final class SavedMessageReleaser {
             if (backlog != null) {
                 long firstKept =
                         keepsSaved.test(queue.topicId()) ? firstRetainedOffset(queue, backlog) : Long.MAX_VALUE;
-                saved.planReleaseBelow(queue, firstKept).ifPresent(releases::add);
+                savedMessageTable.planReleaseBelow(queue, firstKept).ifPresent(releases::add);
             }
         }
         if (releases.isEmpty()) {
@@ -105,7 +105,7 @@ final class SavedMessageReleaser {
     private Map<GroupQueueKey, Long> findUnackedLosses(List<Release> releases) {
         Map<Queue, Long> ends = new HashMap<>();
         releases.forEach(release -> ends.put(new Queue(release.topicId(), release.queueId()), release.toOffset()));
-        return unacked.findLossesBelow((topicId, queueId) -> {
+        return unackedLossFinder.findLossesBelow((topicId, queueId) -> {
             Long end = ends.get(new Queue(topicId, queueId));
             return end == null ? 0 : Math.min(end, queues.firstOffsetInLog(topicId, queueId));
         });

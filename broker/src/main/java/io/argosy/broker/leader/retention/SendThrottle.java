@@ -18,14 +18,14 @@ import java.util.function.Supplier;
  */
 public final class SendThrottle {
 
-    private static final int SECONDS_TO_FILL = 4;
+    private static final int SECONDS_TO_FILL_FREE_SPACE = 4;
     private static final long BYTES_PER_SECOND_MIN = 4 << 20;
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Well below the 3 s after which RocketMQ's clients retry a send. */
     private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private final Supplier<OptionalLong> bytesLeft;
+    private final Supplier<OptionalLong> freeLogBytes;
     private final MonotonicScheduler timers;
 
     /** The delayed responses by topic ID, oldest first. */
@@ -37,21 +37,21 @@ public final class SendThrottle {
     private long busiestTopicBytes;
 
     /** The time at which the sends so far would be complete at the allowed rate. */
-    private long completeAtNanos;
+    private long throttledUntilNanos;
 
     private volatile boolean stopped;
     private long delayedCount;
 
-    /** @param bytesLeft see {@link LogSpaceGate#bytesLeftDuringTrim} */
-    SendThrottle(Supplier<OptionalLong> bytesLeft, MonotonicScheduler timers) {
-        this.bytesLeft = bytesLeft;
+    /** @param freeLogBytes see {@link LogSpaceGate#freeBytesWhileTrimIsDue} */
+    SendThrottle(Supplier<OptionalLong> freeLogBytes, MonotonicScheduler timers) {
+        this.freeLogBytes = freeLogBytes;
         this.timers = timers;
-        this.completeAtNanos = timers.nanoTime();
+        this.throttledUntilNanos = timers.nanoTime();
     }
 
     /** Runs the response to a stored send now, or later on the timer thread. A topic's responses keep their order. */
     void respond(int topicId, int sizeBytes, Runnable response) {
-        OptionalLong left = bytesLeft.get();
+        OptionalLong left = freeLogBytes.get();
         long delayNanos = left.isPresent() ? delayNanos(topicId, sizeBytes, left.getAsLong()) : 0;
         if (delayNanos <= 0 && !delayedResponses.containsKey(topicId)) {
             response.run();
@@ -63,7 +63,7 @@ public final class SendThrottle {
             responses.add(response);
             delayedCount++;
         }
-        timers.schedule(stopped ? 0 : Math.max(0, delayNanos), () -> runOldest(topicId, responses));
+        timers.schedule(stopped ? 0 : Math.max(0, delayNanos), () -> sendOldestDelayedResponse(topicId, responses));
     }
 
     /** Ends all current and future delays, so that a shutdown does not cut off the responses to stored sends. */
@@ -73,7 +73,7 @@ public final class SendThrottle {
                 0,
                 () -> delayedResponses.forEach((topicId, responses) -> {
                     while (!responses.isEmpty()) {
-                        runOldest(topicId, responses);
+                        sendOldestDelayedResponse(topicId, responses);
                     }
                 }));
     }
@@ -82,7 +82,7 @@ public final class SendThrottle {
         return delayedCount;
     }
 
-    private void runOldest(int topicId, Queue<Runnable> responses) {
+    private void sendOldestDelayedResponse(int topicId, Queue<Runnable> responses) {
         Optional.ofNullable(responses.poll()).ifPresent(Runnable::run);
         synchronized (this) {
             if (responses.isEmpty()) {
@@ -93,13 +93,13 @@ public final class SendThrottle {
 
     private synchronized long delayNanos(int topicId, int sizeBytes, long leftBytes) {
         long nowNanos = timers.nanoTime();
-        long aheadNanos = Math.max(0, Math.min(completeAtNanos - nowNanos, BURST_NANOS + DELAY_NANOS_MAX));
+        long aheadNanos = Math.max(0, Math.min(throttledUntilNanos - nowNanos, BURST_NANOS + DELAY_NANOS_MAX));
         if (aheadNanos == 0) {
             topicBytes.clear();
             busiestTopicBytes = 0;
         }
-        long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, leftBytes / SECONDS_TO_FILL);
-        completeAtNanos = nowNanos + aheadNanos + TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
+        long bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, leftBytes / SECONDS_TO_FILL_FREE_SPACE);
+        throttledUntilNanos = nowNanos + aheadNanos + TimeUnit.SECONDS.toNanos(sizeBytes) / bytesPerSecond;
         long bytes = topicBytes.merge(topicId, (long) sizeBytes, Long::sum);
         busiestTopicBytes = Math.max(busiestTopicBytes, bytes);
         return (long) ((aheadNanos - BURST_NANOS) * ((double) bytes / busiestTopicBytes));

@@ -35,7 +35,8 @@ final class SharedBudget {
                 .collect(Collectors.groupingBy(Usage::namespace, Collectors.toMap(Usage::topicId, Usage::amount)))
                 .forEach((namespace, amounts) -> usageByNamespace.put(
                         namespace,
-                        capAndSumUsage(amounts, namespaceLimitOf(budget), SharedBudget::withHeadroom, usageByTopic)));
+                        capAndSumUsage(
+                                amounts, namespaceLimitOf(budget), SharedBudget::subtractHeadroom, usageByTopic)));
         total = capAndSumUsage(usageByNamespace, budget, this::namespaceLimitOf, cappedUsageByNamespace);
     }
 
@@ -57,14 +58,14 @@ final class SharedBudget {
     long shareOf(int topicId, String namespace) {
         long inNamespace = usageByNamespace.getOrDefault(namespace, 0L);
         long namespaceShare = namespaceLimitOf(budget - total + cappedUsageByNamespace.getOrDefault(namespace, 0L));
-        return withHeadroom(namespaceShare - inNamespace + usageByTopic.getOrDefault(topicId, 0L));
+        return subtractHeadroom(namespaceShare - inNamespace + usageByTopic.getOrDefault(topicId, 0L));
     }
 
     private long namespaceLimitOf(long remaining) {
-        return hasNamespaces ? withHeadroom(remaining) : remaining;
+        return hasNamespaces ? subtractHeadroom(remaining) : remaining;
     }
 
-    private static long withHeadroom(long remaining) {
+    private static long subtractHeadroom(long remaining) {
         return Math.max(0, remaining - remaining / 4);
     }
 }

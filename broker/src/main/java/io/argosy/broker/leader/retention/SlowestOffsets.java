@@ -16,12 +16,12 @@ final class SlowestOffsets {
     private final @Nullable String[] groups;
 
     /** The redrive group of a dead-letter queue, until it is added. So far, it has read nothing. */
-    private Optional<String> missingRedriveGroup;
+    private Optional<String> redriveGroupWithoutOffsets;
 
     SlowestOffsets(TopicView topic) {
         offsets = new long[topic.queueCount()];
         groups = new @Nullable String[topic.queueCount()];
-        missingRedriveGroup = topic.redriveGroup();
+        redriveGroupWithoutOffsets = topic.redriveConsumerGroup();
     }
 
     /**
@@ -33,8 +33,8 @@ final class SlowestOffsets {
         if (started.isEmpty()) {
             return;
         }
-        missingRedriveGroup =
-                missingRedriveGroup.filter(name -> !name.equals(started.get(0).group()));
+        redriveGroupWithoutOffsets = redriveGroupWithoutOffsets.filter(
+                name -> !name.equals(started.get(0).group()));
         long[] own = new long[offsets.length];
         for (FirstUnreadOffset unread : started) {
             // Queues may have been added to the topic since the caller looked it up.
@@ -51,10 +51,10 @@ final class SlowestOffsets {
     }
 
     long offset(int queueId) {
-        return missingRedriveGroup.isPresent() ? 0 : offsets[queueId];
+        return redriveGroupWithoutOffsets.isPresent() ? 0 : offsets[queueId];
     }
 
     Optional<String> group(int queueId) {
-        return Optional.ofNullable(groups[queueId]).map(missingRedriveGroup::orElse);
+        return Optional.ofNullable(groups[queueId]).map(redriveGroupWithoutOffsets::orElse);
     }
 }

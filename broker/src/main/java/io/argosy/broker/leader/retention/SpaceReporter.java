@@ -20,7 +20,7 @@ public record SpaceReporter(
         RetentionConfig config,
         TopicBacklogs backlogs,
         ReserveAllocator reserves,
-        SavedMessageTable saved) {
+        SavedMessageTable savedMessageTable) {
 
     /** Reports the current figures, unless measuring is slow; see {@link TopicBacklogs#recentBacklogs}. */
     public Report recentReport() {
@@ -55,7 +55,7 @@ public record SpaceReporter(
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
                     .setFreeBytes(Math.max(0, limitBytes - status.logBytes()))
-                    .setTrimBytes((long) (source.config.trimRatio() * limitBytes))
+                    .setTrimBytes((long) (source.config.trimAtUsedRatio() * limitBytes))
                     .setPoolBytes(allocation.poolBytes())
                     .setPoolUsedBytes(allocation.usedBytes())
                     .build();
@@ -77,15 +77,15 @@ public record SpaceReporter(
                 return Optional.empty();
             }
             TopicBacklog measured = backlogsByTopicId.get(topic.topicId());
-            TopicBacklog backlog = measured == null ? source.backlogs.of(topic) : measured;
+            TopicBacklog backlog = measured == null ? source.backlogs.backlogOf(topic) : measured;
             TopicSpace.Builder space = TopicSpace.newBuilder()
                     .setStoredBytes(backlog.storedBytes())
                     .setUnreadBytes(backlog.unreadBytes())
                     .setLowerBound(backlog.sizesAreLowerBounds())
-                    .setSavedBytes(source.saved.bytesOf(topic.topicId()));
+                    .setSavedBytes(source.savedMessageTable.bytesOf(topic.topicId()));
             if (measured != null) {
                 space.setShareBytes(allocation.poolShareBytes(topic.topicId()))
-                        .setIsProtected(allocation.isProtected(topic.topicId()));
+                        .setIsProtected(allocation.isBacklogProtectedFromTrim(topic.topicId()));
             }
             return Optional.of(space.build());
         }

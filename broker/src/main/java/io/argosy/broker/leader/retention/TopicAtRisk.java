@@ -11,13 +11,13 @@ import java.util.Optional;
  * Operators are warned about such topics before messages are deleted or sends are rejected.
  *
  * @param poolShareBytes the unread bytes up to which the topic is protected
- * @param isProtected whether the unread messages still fit the share
+ * @param isBacklogProtectedFromTrim whether the unread messages still fit the share
  * @param largestBacklog the topic that takes the most space in the log, which may be the same topic
  */
 public record TopicAtRisk(
         TopicBacklog backlog,
         long poolShareBytes,
-        boolean isProtected,
+        boolean isBacklogProtectedFromTrim,
         Consequence consequence,
         TopicBacklog largestBacklog) {
 
@@ -60,7 +60,7 @@ public record TopicAtRisk(
         for (TopicBacklog backlog : backlogs) {
             TopicView topic = backlog.topic();
             long shareBytes = allocation.poolShareBytes(topic.topicId());
-            boolean isProtected = allocation.isProtected(topic.topicId());
+            boolean isProtected = allocation.isBacklogProtectedFromTrim(topic.topicId());
             boolean nearlyFull = !isProtected || backlog.unreadBytes() >= POOL_SHARE_WARN_RATIO * shareBytes;
             boolean matters = topic.rejectsWhenFull() || logUsed >= LOG_WARN_RATIO;
             if (!topic.isDeleted() && backlog.hasUnread() && nearlyFull && matters) {
@@ -77,7 +77,7 @@ public record TopicAtRisk(
     }
 
     private static Consequence consequence(ReserveAllocation allocation, TopicView topic) {
-        if (topic.rejectsWhenFull() && allocation.isProtected(topic.topicId())) {
+        if (topic.rejectsWhenFull() && allocation.isBacklogProtectedFromTrim(topic.topicId())) {
             return Consequence.REJECTS_SENDS;
         }
         return allocation.blocksTrim(topic.topicId()) ? Consequence.BLOCKS_TRIM : Consequence.DELETES_UNREAD;

@@ -32,17 +32,17 @@ import java.util.stream.Stream;
  * its queue. A consumer group that reads the topic but has not started a queue counts from the start of that queue.
  * Deleted and expired consumer groups do not count, nor do broadcast consumers, which keep their offsets themselves. In
  * a topic without a consumer group, every message is unread. A dead-letter message is unread until it is redriven,
- * even if other consumer groups have read it ({@link TopicView#redriveGroup}).
+ * even if other consumer groups have read it ({@link TopicView#redriveConsumerGroup}).
  */
 public final class TopicBacklogs {
 
     /** {@link #recentBacklogs} never reuses a measurement that took less time than this. */
-    private static final long CACHE_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long SLOW_MEASUREMENT_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** {@link #recentBacklogs} reuses a slower measurement for this multiple of the time that it took. */
     private static final int CACHE_TTL_FACTOR = 20;
 
-    private static final long REUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+    private static final long CACHE_TTL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     private record Measurement(List<TopicBacklog> backlogs, long reusableUntilNanos) {}
 
@@ -73,7 +73,7 @@ public final class TopicBacklogs {
     }
 
     /** Measures one topic now. */
-    public TopicBacklog of(TopicView topic) {
+    public TopicBacklog backlogOf(TopicView topic) {
         return measure(topic, slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), isGroupExpired));
     }
 
@@ -82,7 +82,7 @@ public final class TopicBacklogs {
      *
      * @param offsets the consumer group's new offsets by queue ID; its other queues keep theirs
      */
-    public Optional<TopicBacklog> backlogAfterReset(TopicView topic, String group, Map<Integer, Long> offsets) {
+    public Optional<TopicBacklog> backlogAfterOffsetReset(TopicView topic, String group, Map<Integer, Long> offsets) {
         List<FirstUnreadOffset> unread = new ArrayList<>(groups.firstUnreadOffsets(topic.topicId()));
         SlowestOffsets before = slowestOffsets(topic, unread, isGroupExpired);
         unread.removeIf(first -> first.group().equals(group) && offsets.containsKey(first.queueId()));
@@ -129,8 +129,9 @@ public final class TopicBacklogs {
                 .toList();
         long endNanos = nanoClock.getAsLong();
         long tookNanos = endNanos - startNanos;
-        long reuseNanos =
-                tookNanos < CACHE_THRESHOLD_NANOS ? 0 : Math.min(REUSE_NANOS_MAX, CACHE_TTL_FACTOR * tookNanos);
+        long reuseNanos = tookNanos < SLOW_MEASUREMENT_THRESHOLD_NANOS
+                ? 0
+                : Math.min(CACHE_TTL_NANOS_MAX, CACHE_TTL_FACTOR * tookNanos);
         lastMeasurement = new Measurement(backlogs, endNanos + reuseNanos);
         return backlogs;
     }

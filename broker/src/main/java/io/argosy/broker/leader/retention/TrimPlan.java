@@ -11,21 +11,21 @@ import java.util.stream.Stream;
  */
 public final class TrimPlan {
 
-    private final List<TopicBacklog> topicsToSave;
-    private final List<TopicBacklog> blockers;
+    private final List<TopicBacklog> backlogsToSaveBeforeTrim;
+    private final List<TopicBacklog> topicsBlockingTrim;
     private final Set<Integer> retainedTopicIds;
 
-    TrimPlan(List<TopicBacklog> topicsToSave, List<TopicBacklog> blockers) {
-        this.topicsToSave = List.copyOf(topicsToSave);
-        this.blockers = List.copyOf(blockers);
-        this.retainedTopicIds = Stream.concat(topicsToSave.stream(), blockers.stream())
+    TrimPlan(List<TopicBacklog> backlogsToSaveBeforeTrim, List<TopicBacklog> topicsBlockingTrim) {
+        this.backlogsToSaveBeforeTrim = List.copyOf(backlogsToSaveBeforeTrim);
+        this.topicsBlockingTrim = List.copyOf(topicsBlockingTrim);
+        this.retainedTopicIds = Stream.concat(backlogsToSaveBeforeTrim.stream(), topicsBlockingTrim.stream())
                 .map(backlog -> backlog.topic().topicId())
                 .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns the backlogs whose messages must be saved before the trim. */
-    public List<TopicBacklog> topicsToSave() {
-        return topicsToSave;
+    public List<TopicBacklog> backlogsToSaveBeforeTrim() {
+        return backlogsToSaveBeforeTrim;
     }
 
     /**
@@ -33,8 +33,8 @@ public final class TrimPlan {
      * oldest unread message of the first. If that message is already saved, no such trim is possible, which keeps the
      * saved messages from outgrowing the reserve pool.
      */
-    public List<TopicBacklog> blockers() {
-        return blockers;
+    public List<TopicBacklog> topicsBlockingTrim() {
+        return topicsBlockingTrim;
     }
 
     /** Returns whether the topic keeps the unread messages that earlier trims saved. */

@@ -29,7 +29,7 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
     /** Gives the first offset of a queue that survives a deletion. */
     @FunctionalInterface
     interface FirstRetainedOffset {
-        long of(int topicId, int queueId);
+        long offsetOf(int topicId, int queueId);
     }
 
     /** Finds the queues as {@link #findTrimLosses} does, for any deletion of the oldest messages. */
@@ -41,7 +41,8 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
                     .flatMap(views -> views.stream().filter(queue -> queue.inFlight() > 0))
                     .toList()) {
                 long stays = staying.computeIfAbsent(
-                        new Queue(view.topicId(), view.queueId()), queue -> survivor.of(queue.topicId, queue.queueId));
+                        new Queue(view.topicId(), view.queueId()),
+                        queue -> survivor.offsetOf(queue.topicId, queue.queueId));
                 if (stays > view.baseOffset()) {
                     found.put(new GroupQueueKey(group, view.topicId(), view.queueId()), stays);
                 }

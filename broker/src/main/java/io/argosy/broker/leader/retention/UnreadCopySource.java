@@ -55,9 +55,9 @@ final class UnreadCopySource implements CopySource {
     private final QueueIndex queues;
     private final MessageLog log;
     private final InstantSource clock;
-    private final long plannedUpTo;
+    private final long plannedTrimIndex;
 
-    /** The queues that have unsaved messages up to {@link #plannedUpTo}, ordered by the first of these. */
+    /** The queues that have unsaved messages up to {@link #plannedTrimIndex}, ordered by the first of these. */
     private final PriorityQueue<QueueCursor> cursors =
             new PriorityQueue<>(Comparator.comparingLong((QueueCursor cursor) -> cursor.trimBarrierIndex)
                     .thenComparingInt(cursor -> cursor.topic.topicId())
@@ -78,7 +78,7 @@ final class UnreadCopySource implements CopySource {
         this.queues = state.queues();
         this.log = log;
         this.clock = clock;
-        this.plannedUpTo = upToIndex;
+        this.plannedTrimIndex = upToIndex;
         for (SavedQueue saved : state.savedMessages().queues()) {
             if (saved.nextLogIndex() <= upToIndex) {
                 state.topics().topicIncludingDeleted(saved.topicId()).ifPresent(topic -> {
@@ -96,17 +96,17 @@ final class UnreadCopySource implements CopySource {
     /** Adds a queue that has no saved messages yet. Messages that the trim expires are not saved. */
     private void addQueue(TopicView topic, int queueId, long firstUnread) {
         int topicId = topic.topicId();
-        if (queues.saved().find(topicId, queueId).isEmpty()) {
+        if (queues.savedMessages().find(topicId, queueId).isEmpty()) {
             long first = Math.max(firstUnread, queues.minOffsetAfterTrim(topicId, queueId, 0, clock.millis()));
             queues.firstMessageAtOrAfter(topicId, queueId, first)
-                    .filter(position -> position.logIndex() <= plannedUpTo)
+                    .filter(position -> position.logIndex() <= plannedTrimIndex)
                     .flatMap(position -> queues.rangeAt(topicId, queueId, position.offset()))
                     .ifPresent(range -> cursors.add(new QueueCursor(topic, queueId, range.baseOffset())));
         }
     }
 
     @Override
-    public Step next(long fromIndex, long upToIndex, long bytesMax) {
+    public Step nextCopyStep(long fromIndex, long upToIndex, long bytesMax) {
         long clearBefore = copiedUpToIndex(upToIndex);
         CommandBuilder command = new CommandBuilder();
         Optional<String> problem = Optional.empty();
@@ -152,7 +152,7 @@ final class UnreadCopySource implements CopySource {
         while (bufferedItems.size() < RANGES_PER_READ && !cursors.isEmpty()) {
             QueueCursor cursor = cursors.remove();
             bufferedItems.add(cursor.take());
-            if (cursor.trimBarrierIndex <= plannedUpTo) {
+            if (cursor.trimBarrierIndex <= plannedTrimIndex) {
                 cursors.add(cursor);
             }
         }
@@ -198,9 +198,9 @@ final class UnreadCopySource implements CopySource {
                 prefetchedRanges.addAll(queues.locate(topic.topicId(), queueId, offset, Integer.MAX_VALUE, lookahead));
                 lookahead = Math.max(1, Math.min(2 * lookahead, LOOKAHEAD_RANGES / (cursors.size() + 256)));
             }
-            // The entries up to plannedUpTo are applied, so a message that arrives later lies beyond it.
+            // The entries up to plannedTrimIndex are applied, so a message that arrives later lies beyond it.
             trimBarrierIndex = prefetchedRanges.isEmpty()
-                    ? plannedUpTo + 1
+                    ? plannedTrimIndex + 1
                     : prefetchedRanges.getFirst().logIndex();
         }
     }
@@ -208,7 +208,7 @@ final class UnreadCopySource implements CopySource {
     /** Collects the items of one command, by queue. */
     private final class CommandBuilder {
 
-        private final Map<QueueCursor, PartBuilder> parts = new LinkedHashMap<>();
+        private final Map<QueueCursor, QueuePartBuilder> parts = new LinkedHashMap<>();
         long bytes;
         long readBytes;
 
@@ -228,7 +228,7 @@ final class UnreadCopySource implements CopySource {
                     }
                     MessagePayload payload =
                             MessageRangeExtractor.extract(entry.payload(), item.range.get(), item.queue.topic.name());
-                    if (bytes > 0 && bytes + payload.sizeBytes() > PreTrimCopier.STEP_BYTES_MAX) {
+                    if (bytes > 0 && bytes + payload.sizeBytes() > PreTrimCopier.BYTES_PER_COPY_STEP_MAX) {
                         readBytes = Long.MAX_VALUE; // Ends the command, which could outgrow a log entry.
                         return;
                     }
@@ -259,8 +259,8 @@ final class UnreadCopySource implements CopySource {
             if (!parts.containsKey(item.queue)) {
                 bytes += SaveMessages.QUEUE_OVERHEAD_BYTES;
             }
-            PartBuilder part = parts.computeIfAbsent(
-                    item.queue, queue -> new PartBuilder(item.offset, item.logIndex, new ArrayList<>()));
+            QueuePartBuilder part = parts.computeIfAbsent(
+                    item.queue, queue -> new QueuePartBuilder(item.offset, item.logIndex, new ArrayList<>()));
             row.ifPresent(found -> {
                 part.rows.add(found);
                 bytes += SaveMessages.ROW_OVERHEAD_BYTES + found.payload().sizeBytes();
@@ -282,5 +282,5 @@ final class UnreadCopySource implements CopySource {
         }
     }
 
-    private record PartBuilder(long firstOffset, long firstLogIndex, List<SaveMessages.Row> rows) {}
+    private record QueuePartBuilder(long firstOffset, long firstLogIndex, List<SaveMessages.Row> rows) {}
 }

@@ -27,7 +27,7 @@ public final class UnreadDeletionMonitor {
     private static final Logger log = LoggerFactory.getLogger(UnreadDeletionMonitor.class);
 
     /** The pause as a multiple of a scan's duration. Small brokers count promptly; large ones spend little time. */
-    private static final int PAUSE_FACTOR = 50;
+    private static final int PAUSE_TO_SCAN_TIME_RATIO = 50;
 
     private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
@@ -51,7 +51,7 @@ public final class UnreadDeletionMonitor {
 
     private volatile List<Loss> losses = List.of();
     private volatile List<TopicLoss> topicLosses = List.of();
-    private volatile boolean countsLoaded;
+    private volatile boolean deletionCountsLoaded;
 
     // Confined to the scanning thread.
     private final Map<Key, Warning> warnings = new HashMap<>();
@@ -70,7 +70,7 @@ public final class UnreadDeletionMonitor {
         this.topics = topics;
         this.deletionCount = deletionCount;
         this.nanoClock = nanoClock;
-        this.countsLoaded = deletionCount.getAsLong() == 0;
+        this.deletionCountsLoaded = deletionCount.getAsLong() == 0;
         this.nextScanNanos = nanoClock.getAsLong();
     }
 
@@ -91,8 +91,8 @@ public final class UnreadDeletionMonitor {
     }
 
     /** Returns false after a restart, until a scan has read the stored counts. Callable from any thread. */
-    public boolean hasLoadedCounts() {
-        return countsLoaded;
+    public boolean hasLoadedDeletionCounts() {
+        return deletionCountsLoaded;
     }
 
     /**
@@ -115,9 +115,9 @@ public final class UnreadDeletionMonitor {
                 .sorted(Comparator.comparingLong(TopicLoss::messages).reversed())
                 .toList();
         losses = findLosses();
-        countsLoaded = true;
+        deletionCountsLoaded = true;
         long endNanos = nanoClock.getAsLong();
-        nextScanNanos = endNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_FACTOR * (endNanos - startNanos));
+        nextScanNanos = endNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_TO_SCAN_TIME_RATIO * (endNanos - startNanos));
         return leading ? warn(endNanos) : 0;
     }
 
@@ -142,7 +142,7 @@ public final class UnreadDeletionMonitor {
         for (Loss loss : losses) {
             Key key = new Key(loss.group, loss.topic.topicId());
             current.add(key);
-            if (tryAcquireWarning(key, loss.messages, nowNanos)) {
+            if (tryAcquireWarningPermit(key, loss.messages, nowNanos)) {
                 logWarning(loss);
                 logged++;
             }
@@ -150,7 +150,7 @@ public final class UnreadDeletionMonitor {
         for (TopicLoss loss : topicLosses) {
             Key key = new Key("", loss.topic().topicId());
             current.add(key);
-            if (tryAcquireWarning(key, loss.messages(), nowNanos)) {
+            if (tryAcquireWarningPermit(key, loss.messages(), nowNanos)) {
                 logWarning(loss);
                 logged++;
             }
@@ -160,7 +160,7 @@ public final class UnreadDeletionMonitor {
     }
 
     /** Returns whether a warning is due, and if so records it as logged. */
-    private boolean tryAcquireWarning(Key key, long messages, long nowNanos) {
+    private boolean tryAcquireWarningPermit(Key key, long messages, long nowNanos) {
         Warning last = warnings.get(key);
         boolean due = last == null || (messages > last.messages && nowNanos - last.atNanos >= WARN_INTERVAL_NANOS);
         if (due) {

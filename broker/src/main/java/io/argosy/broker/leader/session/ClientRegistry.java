@@ -78,12 +78,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private final LongSupplier nanoClock;
     private final int selfId;
-    private final TopicListInterner lists;
+    private final TopicListInterner topicListInterner;
     private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
     private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
     /** Maps a client ID to the newest {@link ClientKey} of an authenticated client with that ID. */
     private final ConcurrentHashMap<String, String> keysByClientId = new ConcurrentHashMap<>();
+
     private final ConcurrentHashMap<String, Integer> clientCountsByUser = new ConcurrentHashMap<>();
 
     /** The clients that have closed at this replica since it last reported its clients to the leader. */
@@ -95,7 +96,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** The clients whose last connection has ended, until they reconnect or count as gone. */
     private final Set<String> disconnectedClients = ConcurrentHashMap.newKeySet();
 
-    private volatile long graceEndNanos;
+    private volatile long newLeaderGraceEndNanos;
     private volatile long leaderSinceNanos;
     /** When this replica last reported its clients to the leader. Only one thread creates these reports. */
     private long lastReportNanos;
@@ -110,9 +111,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public ClientRegistry(int selfId, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
         this.selfId = selfId;
         this.nanoClock = nanoClock;
-        this.lists = new TopicListInterner(memory);
+        this.topicListInterner = new TopicListInterner(memory);
         this.leaderSinceNanos = nanoClock.getAsLong();
-        this.graceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
+        this.newLeaderGraceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
         this.lastReportNanos = nanoClock.getAsLong();
     }
 
@@ -146,10 +147,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         boolean removed;
 
         /** Whether the leader has yet to be told the client's current type, consumer group and subscriptions. */
-        volatile boolean needsReport = true;
+        volatile boolean needsReportToLeader = true;
 
         /** The client's last activity as of its last full report, from which {@link #REPORT_REFRESH_INTERVAL} counts. */
-        volatile long reportedSeenNanos;
+        volatile long lastReportedActivityNanos;
 
         /** The connections on which the client's requests arrive. Compared by identity, and copied on write. */
         volatile List<Object> connections = List.of();
@@ -157,10 +158,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile long disconnectedNanos;
 
         /** The rate of received messages; empty before the first. Written under this object's lock. */
-        volatile Optional<EventRateMeter> rate = Optional.empty();
+        volatile Optional<EventRateMeter> receiveRate = Optional.empty();
 
         /** Returns whether the client has announced its type. Programs that only query routes never do. */
-        boolean isIdentified() {
+        boolean hasAnnouncedClientType() {
             return replica != 0 || type != ClientKind.UNSPECIFIED;
         }
 
@@ -274,7 +275,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             client.type = type;
             client.group = group;
             client.replica = selfId;
-            client.needsReport = true;
+            client.needsReportToLeader = true;
         }
     }
 
@@ -283,7 +284,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         TrackedClient client = clients.get(clientId);
         if (client != null && !client.library.equals(library)) {
             client.library = library;
-            client.needsReport = true;
+            client.needsReportToLeader = true;
         }
     }
 
@@ -295,7 +296,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             subscriptions.forEach(subscription -> wanted.put(
                     subscription.topic(),
                     new RawFilterExpression(subscription.isSqlFilter(), subscription.expression())));
-            setTopics(client, lists.acquire(ClientKey.user(clientId), wanted), true);
+            setTopics(client, topicListInterner.acquire(ClientKey.user(clientId), wanted), true);
         }
     }
 
@@ -310,10 +311,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 } else {
                     client.publishTopics = list;
                 }
-                client.needsReport |= !list.equals(unused);
+                client.needsReportToLeader |= !list.equals(unused);
             }
         }
-        unused.ifPresent(lists::release);
+        unused.ifPresent(topicListInterner::release);
         if (reads && client.type == ClientKind.SIMPLE_CONSUMER) {
             list.ifPresent(topics -> subscribedListeners.forEach(
                     listener -> listener.accept(client.group, topics.filters().keySet())));
@@ -324,7 +325,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * Adds a listener that is told when a RocketMQ SimpleConsumer announces its subscriptions to any replica. It
      * receives the consumer group and the topics, on a network thread.
      */
-    public void onSimpleConsumer(BiConsumer<String, Set<String>> listener) {
+    public void addSimpleConsumerSubscriptionListener(BiConsumer<String, Set<String>> listener) {
         subscribedListeners.add(listener);
     }
 
@@ -335,7 +336,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             Map<String, RawFilterExpression> written = new HashMap<>();
             topics.forEach(topic -> written.put(topic, RawFilterExpression.ALL));
             String user = ClientKey.user(clientId);
-            setTopics(client, written.isEmpty() ? Optional.empty() : lists.acquire(user, written), false);
+            setTopics(client, written.isEmpty() ? Optional.empty() : topicListInterner.acquire(user, written), false);
         }
     }
 
@@ -351,7 +352,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             client.subscriptions = Optional.empty();
             client.publishTopics = Optional.empty();
         }
-        unused.forEach(lists::release);
+        unused.forEach(topicListInterner::release);
     }
 
     /**
@@ -361,7 +362,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     @Override
     public Optional<Set<MessageFilter>> filters(String group, String topic) {
         // Some clients may be unknown: shortly after a leader change, or when the limit on tracked clients is reached.
-        if (nanoClock.getAsLong() - graceEndNanos < 0 || clients.size() >= CLIENTS_MAX) {
+        if (nanoClock.getAsLong() - newLeaderGraceEndNanos < 0 || clients.size() >= CLIENTS_MAX) {
             return Optional.empty();
         }
         Set<MessageFilter> filters = new HashSet<>();
@@ -390,11 +391,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         TrackedClient client = clients.get(clientId);
         if (client != null) {
             long nowNanos = nanoClock.getAsLong();
-            Optional<EventRateMeter> meter = client.rate;
+            Optional<EventRateMeter> meter = client.receiveRate;
             if (meter.isEmpty()) {
                 synchronized (client) {
-                    meter = client.rate.or(() -> Optional.of(new EventRateMeter(nowNanos)));
-                    client.rate = meter;
+                    meter = client.receiveRate.or(() -> Optional.of(new EventRateMeter(nowNanos)));
+                    client.receiveRate = meter;
                 }
             }
             meter.get().add(messages, nowNanos);
@@ -404,8 +405,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     @Override
     public boolean alive(String clientId) {
         TrackedClient client = clients.get(clientId);
-        return (client == null ? nanoClock.getAsLong() - graceEndNanos < 0 : isAlive(client))
-                || isAliveWithUser(clientId);
+        return (client == null ? nanoClock.getAsLong() - newLeaderGraceEndNanos < 0 : isAlive(client))
+                || isAliveAndAuthenticated(clientId);
     }
 
     private boolean isAlive(TrackedClient client) {
@@ -417,7 +418,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * that is recorded with a client ID but no user. Such a record was made before the user existed, or by a leader of
      * an older version.
      */
-    private boolean isAliveWithUser(String clientId) {
+    private boolean isAliveAndAuthenticated(String clientId) {
         String key = keysByClientId.get(clientId);
         return key != null && isActive(key);
     }
@@ -461,7 +462,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Returns whether a live client has announced that it subscribes or publishes to the topic. */
-    public boolean isTopicAnnounced(String topic) {
+    public boolean isTopicUsedByLiveClient(String topic) {
         return clients.values().stream()
                 .filter(this::isAlive)
                 .anyMatch(client -> client.remotePublishTopics.names().contains(topic)
@@ -493,13 +494,15 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         long nowNanos = nanoClock.getAsLong();
         Map<String, ClientDescription> left = new HashMap<>();
         departures.forEach(nowNanos, (clientId, client) -> {
-            if (isListed(clientId, client.group(), after, group)) {
+            if (matchesListQuery(clientId, client.group(), after, group)) {
                 left.put(clientId, client);
             }
         });
         Set<String> ids = new HashSet<>(left.keySet());
         clients.forEach((clientId, client) -> {
-            if (client.isIdentified() && isListed(clientId, client.group, after, group) && isAlive(client)) {
+            if (client.hasAnnouncedClientType()
+                    && matchesListQuery(clientId, client.group, after, group)
+                    && isAlive(client)) {
                 ids.add(clientId);
                 left.remove(clientId); // The client has returned.
             }
@@ -515,7 +518,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 .toList();
     }
 
-    private static boolean isListed(String key, String ofGroup, String after, String group) {
+    private static boolean matchesListQuery(String key, String ofGroup, String after, String group) {
         return ClientKey.clientId(key).compareTo(after) > 0 && (group.isEmpty() || group.equals(ofGroup));
     }
 
@@ -533,7 +536,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 client.library,
                 client.replica,
                 Duration.ofNanos(Math.max(0, nowNanos - client.lastSeenNanos)),
-                client.rate.map(meter -> meter.perSecond(nowNanos)).orElse(0.0),
+                client.receiveRate.map(meter -> meter.perSecond(nowNanos)).orElse(0.0),
                 DepartureKind.NONE,
                 Duration.ZERO);
     }
@@ -545,7 +548,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     private void recordDeparture(String clientId, TrackedClient client, DepartureKind how) {
-        if (client.isIdentified()) {
+        if (client.hasAnnouncedClientType()) {
             long nowNanos = nanoClock.getAsLong();
             departures.add(clientId, describe(clientId, client, nowNanos).asDeparted(how), nowNanos);
         }
@@ -625,13 +628,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             }
         });
         leaderSinceNanos = nanoClock.getAsLong();
-        graceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
+        newLeaderGraceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
     }
 
     /** Removes the clients that have been inactive for too long. Call it about once a second. */
     public void expire() {
         long nowNanos = nanoClock.getAsLong();
-        disconnectedClients.removeIf(clientId -> resolveDisconnect(clientId, nowNanos));
+        disconnectedClients.removeIf(clientId -> expireDisconnectedClientIfDue(clientId, nowNanos));
         clients.forEach((clientId, client) -> {
             if (nowNanos - client.lastSeenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
                 if (!client.departed) {
@@ -646,7 +649,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Marks a disconnected client as gone once it has expired. Returns false while it may still reconnect. */
-    private boolean resolveDisconnect(String clientId, long nowNanos) {
+    private boolean expireDisconnectedClientIfDue(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
         // Do not declare the client dead if it has reconnected, or in two other cases. First, if it disconnected before
         // this replica became the leader: a leader change ends the streams that forward requests, although their
@@ -669,12 +672,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Merges another replica's report about its clients into this registry. */
-    public void merge(ClientReport report) {
-        Function<String, List<String>> keysWithId = report.getTellsUsers() ? List::of : keysById();
+    public void mergeReplicaReport(ClientReport report) {
+        Function<String, List<String>> keysWithId = report.getTellsUsers() ? List::of : clientKeysByIdLookup();
         for (ClientSighting sighting : report.getSeenList()) {
             keysWithId
                     .apply(ClientKey.of(sighting.getUser(), sighting.getClientId()))
-                    .forEach(key -> merge(key, sighting));
+                    .forEach(key -> mergeReplicaReport(key, sighting));
         }
         for (int i = 0; i < report.getGoneCount(); i++) {
             String user = i < report.getGoneUsersCount() ? report.getGoneUsers(i) : "";
@@ -683,12 +686,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Maps a client ID to all its keys. Older replicas report no users, so their reports apply to every key. */
-    private Function<String, List<String>> keysById() {
+    private Function<String, List<String>> clientKeysByIdLookup() {
         Map<String, List<String>> keys = clients.keySet().stream().collect(Collectors.groupingBy(ClientKey::clientId));
         return id -> keys.getOrDefault(id, List.of(id));
     }
 
-    private void merge(String key, ClientSighting sighting) {
+    private void mergeReplicaReport(String key, ClientSighting sighting) {
         long nowNanos = nanoClock.getAsLong();
         long seenNanos = nowNanos - TimeUnit.MILLISECONDS.toNanos(sighting.getAgeMillis());
         TrackedClient client = clients.get(key);
@@ -727,21 +730,24 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         int[] listsBytes = {0};
         clients.forEach((clientId, client) -> {
             if (everything) {
-                client.needsReport = true;
+                client.needsReportToLeader = true;
             }
             long seenNanos = client.seenLocallyNanos;
-            if (client.seenLocally && !client.departed && (client.needsReport || seenNanos - lastReportNanos >= 0)) {
+            if (client.seenLocally
+                    && !client.departed
+                    && (client.needsReportToLeader || seenNanos - lastReportNanos >= 0)) {
                 ClientSighting.Builder sighting = report.addSeenBuilder()
                         .setClientId(ClientKey.clientId(clientId))
                         .setUser(ClientKey.user(clientId))
                         .setAgeMillis((int) TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos));
-                if (client.needsReport || seenNanos - client.reportedSeenNanos >= REPORT_REFRESH_INTERVAL.toNanos()) {
+                if (client.needsReportToLeader
+                        || seenNanos - client.lastReportedActivityNanos >= REPORT_REFRESH_INTERVAL.toNanos()) {
                     // Clear the flag first, so that a concurrent change is included in the next report.
-                    client.needsReport = false;
-                    client.reportedSeenNanos = seenNanos;
+                    client.needsReportToLeader = false;
+                    client.lastReportedActivityNanos = seenNanos;
                     sighting.setClientType(client.type.number()).setGroup(client.group);
                     if (listsBytes[0] >= REPORT_TOPIC_LISTS_BYTES_MAX) {
-                        client.needsReport = true;
+                        client.needsReportToLeader = true;
                     } else {
                         client.subscriptions.ifPresent(list -> addSubscriptions(list, sighting));
                         describe(client, sighting);
@@ -812,7 +818,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     private void notifyDeparted(String clientId) {
-        if (!isAliveWithUser(clientId)) {
+        if (!isAliveAndAuthenticated(clientId)) {
             departureListeners.forEach(listener -> listener.accept(clientId));
         }
     }
@@ -825,6 +831,6 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         for (TopicFilter filter : sighting.getSubscriptionsList()) {
             wanted.put(filter.getTopic(), new RawFilterExpression(filter.getSql(), filter.getExpression()));
         }
-        return lists.acquire(user, wanted);
+        return topicListInterner.acquire(user, wanted);
     }
 }

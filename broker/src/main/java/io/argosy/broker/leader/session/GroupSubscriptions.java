@@ -8,12 +8,12 @@ import java.util.Set;
 public final class GroupSubscriptions {
 
     /** The members' distinct topic lists. Members with equal subscriptions share one list. */
-    private final Set<TopicList> lists = new HashSet<>();
+    private final Set<TopicList> topicLists = new HashSet<>();
 
     private boolean incomplete;
 
     void add(TopicList list) {
-        lists.add(list);
+        topicLists.add(list);
         // An empty list means that the topics are unknown, because a pull consumer may assign its own queues without
         // subscribing.
         incomplete |= list.filters().isEmpty();
@@ -25,7 +25,7 @@ public final class GroupSubscriptions {
 
     /** Returns whether a consumer has subscribed to the topic. */
     public boolean subscribesTo(String topic) {
-        return lists.stream().anyMatch(list -> list.filters().containsKey(topic));
+        return topicLists.stream().anyMatch(list -> list.filters().containsKey(topic));
     }
 
     /** Returns whether a consumer has subscribed to the topic, or has unknown subscriptions. */
@@ -34,7 +34,7 @@ public final class GroupSubscriptions {
     }
 
     public boolean hasInvalidFilter() {
-        return lists.stream()
+        return topicLists.stream()
                 .flatMap(list -> list.filters().values().stream())
                 .anyMatch(shared -> shared.filter().isEmpty());
     }

@@ -59,7 +59,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     public interface GroupCreator {
 
         /** Creates the consumer group if necessary and runs the action on any thread, or else fails the request. */
-        void withGroup(String group, PendingRequest completion, Runnable action);
+        void ensureGroupThenRun(String group, PendingRequest completion, Runnable action);
     }
 
     private record GroupTopicName(String group, String topic) {}
@@ -75,7 +75,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     private boolean leading;
     private long term;
     /** Tests whether a consumer group's live members may still own queues that an earlier leader assigned. */
-    private BiPredicate<String, TopicView> mayHavePriorOwners = (group, topic) -> false;
+    private BiPredicate<String, TopicView> mayHavePreviousQueueOwners = (group, topic) -> false;
 
     public QueueAssignmentCoordinator(
             TopicCatalog topics,
@@ -128,7 +128,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         if (request.leaving()) {
             serve.run();
         } else {
-            groups.creator.withGroup(request.group(), completion, serve);
+            groups.creator.ensureGroupThenRun(request.group(), completion, serve);
         }
     }
 
@@ -205,8 +205,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     private QueueRebalancer createRebalancer(GroupTopicName key, Optional<TopicView> topic) {
-        boolean settled =
-                topic.map(view -> !mayHavePriorOwners.test(key.group, view)).orElse(true);
+        boolean settled = topic.map(view -> !mayHavePreviousQueueOwners.test(key.group, view))
+                .orElse(true);
         QueueRebalancer sharing = new QueueRebalancer(
                 timers, topic.map(TopicView::queueCount).orElse(0), settled, () -> rebalancers.remove(key));
         rebalancers.put(key, sharing);
@@ -225,7 +225,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         int queueCount = topics.topic(topic).map(TopicView::queueCount).orElse(0);
         List.copyOf(rebalancers.entrySet()).stream()
                 .filter(entry -> entry.getKey().topic.equals(topic))
-                .forEach(entry -> entry.getValue().resize(queueCount));
+                .forEach(entry -> entry.getValue().setQueueCount(queueCount));
     }
 
     private void syncLeadership() {
@@ -243,7 +243,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             Predicate<String> wasThere = groups.knowsAllPreviouslyAssignedGroups.getAsBoolean()
                     ? Set.copyOf(groups.names.get())::contains
                     : any -> true;
-            mayHavePriorOwners = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
+            mayHavePreviousQueueOwners = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
             long delayNanos = QueueRebalancer.WAIT_MAX
                     .plus(QueueRebalancer.SESSION_TIMEOUT)
                     .toNanos();
@@ -254,7 +254,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     /** Stops waiting for reports of earlier leaders' assignments. By now consumers have reported or timed out. */
     private void endGracePeriod(long since) {
         if (leading && term == since) {
-            mayHavePriorOwners = (group, topic) -> false;
+            mayHavePreviousQueueOwners = (group, topic) -> false;
             rebalancers.values().forEach(QueueRebalancer::endGracePeriod);
         }
     }

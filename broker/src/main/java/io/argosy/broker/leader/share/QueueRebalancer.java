@@ -63,18 +63,18 @@ final class QueueRebalancer {
     private final SortedMap<String, Member> members = new TreeMap<>();
     private int queueCount;
     /** False after a leader change until all members that own a queue have polled or timed out. */
-    private boolean ownersKnown;
+    private boolean queueOwnersKnown;
 
     private Map<String, BitSet> targetAssignment = Map.of();
 
     /**
-     * @param ownersKnown whether it is certain that no member has a queue from an earlier leader
+     * @param queueOwnersKnown whether it is certain that no member has a queue from an earlier leader
      * @param onEmpty runs when the last member has left
      */
-    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean ownersKnown, Runnable onEmpty) {
+    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean queueOwnersKnown, Runnable onEmpty) {
         this.timers = timers;
         this.queueCount = queueCount;
-        this.ownersKnown = ownersKnown;
+        this.queueOwnersKnown = queueOwnersKnown;
         this.onEmpty = onEmpty;
     }
 
@@ -114,7 +114,7 @@ final class QueueRebalancer {
                 .filter(other -> other != member)
                 .forEach(other -> possiblyReading.andNot(other.possiblyOwnedQueues));
         boolean putDown = !member.possiblyOwnedQueues.equals(possiblyReading);
-        boolean planned = ownersKnown && !joins && member.strategy == request.strategy;
+        boolean planned = queueOwnersKnown && !joins && member.strategy == request.strategy;
         member.strategy = request.strategy;
         member.possiblyOwnedQueues = possiblyReading;
         if (!planned) {
@@ -152,7 +152,7 @@ final class QueueRebalancer {
                 });
     }
 
-    void resize(int queues) {
+    void setQueueCount(int queues) {
         if (queueCount != queues) {
             queueCount = queues;
             computeTargetAssignment();
@@ -161,8 +161,8 @@ final class QueueRebalancer {
 
     /** Stops waiting for reports of earlier leaders' assignments, and assigns the unclaimed queues. */
     void endGracePeriod() {
-        if (!ownersKnown) {
-            ownersKnown = true;
+        if (!queueOwnersKnown) {
+            queueOwnersKnown = true;
             computeTargetAssignment();
         }
     }
@@ -181,8 +181,8 @@ final class QueueRebalancer {
     private void computeTargetAssignment() {
         SortedMap<String, BitSet> owned = new TreeMap<>();
         members.forEach((name, member) -> owned.put(name, member.possiblyOwnedQueues));
-        ownersKnown |= occupiedQueues().nextClearBit(0) >= queueCount;
-        targetAssignment = ownersKnown ? QueueAssignor.assign(strategy(), queueCount, owned) : owned;
+        queueOwnersKnown |= occupiedQueues().nextClearBit(0) >= queueCount;
+        targetAssignment = queueOwnersKnown ? QueueAssignor.assign(strategy(), queueCount, owned) : owned;
         notifyChangedAssignments();
     }
 

@@ -13,16 +13,16 @@ import java.util.function.LongSupplier;
  */
 final class DelayedDeliveryPacer {
 
-    static final long WINDOW_BYTES = 8 << 20;
+    static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
     /** Limits the due messages in replication while producers send, to bound how long a send waits behind them. */
-    static final long WINDOW_BYTES_DURING_SENDS = 2 << 20;
+    static final long IN_FLIGHT_BYTES_DURING_SENDS_MAX = 2 << 20;
 
     /** Keeps producers that saturate the log from starving delayed messages. */
     static final long PAUSE_MILLIS_MAX = 25;
 
     /** Producers count as idle when no send was noticed for this long. */
-    static final long IDLE_MILLIS = 50;
+    static final long PRODUCER_IDLE_MILLIS = 50;
 
     /** Added to each message's size, so that the byte limit also bounds the number of small messages. */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
@@ -31,8 +31,8 @@ final class DelayedDeliveryPacer {
 
     private long inFlightBytes;
     private long lastSendCount;
-    private long idleFromMillis;
-    private boolean draining;
+    private long producersActiveUntilMillis;
+    private boolean drainingInFlightDeliveries;
     private long drainStartMillis;
     private long pauseEndMillis;
 
@@ -60,16 +60,16 @@ final class DelayedDeliveryPacer {
     /** Returns the bytes that may be proposed now. If 0, retry after a proposal or {@link #pauseMillis} ends. */
     long freeBytes(long nowMillis) {
         boolean shared = producersAreActive(nowMillis);
-        long windowBytes = shared ? WINDOW_BYTES_DURING_SENDS : WINDOW_BYTES;
+        long windowBytes = shared ? IN_FLIGHT_BYTES_DURING_SENDS_MAX : IN_FLIGHT_BYTES_MAX;
         boolean full = inFlightBytes > windowBytes / 2;
-        if (full && shared && !draining) {
-            draining = true;
+        if (full && shared && !drainingInFlightDeliveries) {
+            drainingInFlightDeliveries = true;
             drainStartMillis = nowMillis;
-        } else if (draining && inFlightBytes == 0) {
-            draining = false;
+        } else if (drainingInFlightDeliveries && inFlightBytes == 0) {
+            drainingInFlightDeliveries = false;
             pauseEndMillis = nowMillis + Math.min(nowMillis - drainStartMillis, PAUSE_MILLIS_MAX);
         }
-        return full || draining || pauseMillis(nowMillis) > 0 ? 0 : windowBytes - inFlightBytes;
+        return full || drainingInFlightDeliveries || pauseMillis(nowMillis) > 0 ? 0 : windowBytes - inFlightBytes;
     }
 
     /** Returns the rest of the pause in favor of producers; 0 if there is none. */
@@ -81,9 +81,9 @@ final class DelayedDeliveryPacer {
         long sends = sendCount.getAsLong();
         if (sends != lastSendCount) {
             lastSendCount = sends;
-            idleFromMillis = nowMillis + IDLE_MILLIS;
+            producersActiveUntilMillis = nowMillis + PRODUCER_IDLE_MILLIS;
         }
-        return remainingMillis(idleFromMillis - nowMillis, IDLE_MILLIS) > 0;
+        return remainingMillis(producersActiveUntilMillis - nowMillis, PRODUCER_IDLE_MILLIS) > 0;
     }
 
     /** Returns {@code millis}, or 0 if it is negative or above the maximum (the wall clock was set back). */

@@ -17,24 +17,28 @@ import java.time.InstantSource;
  * wins.
  */
 public record DelayedMessageRecaller(
-        CommandProposer proposer, TopicAccessChecker topicAccess, DelayedMessageAdmission delays, InstantSource clock)
+        CommandProposer proposer,
+        TopicAccessChecker topicAccess,
+        DelayedMessageAdmission delayedMessageAdmission,
+        InstantSource clock)
         implements DelayedRecallApi {
 
     @Override
     public void recall(Caller caller, String recallHandle, Completion<String> completion) {
         RecallHandle known = RecallHandle.decode(recallHandle)
                 .orElseThrow(() -> new BrokerError(ErrorCode.BAD_REQUEST, "invalid recall handle"));
-        if (!known.brokerGroup().equals(delays.brokerGroup())) {
+        if (!known.brokerGroup().equals(delayedMessageAdmission.brokerGroup())) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST,
                     "the message is stored in broker group " + known.brokerGroup() + ", but this is "
-                            + delays.brokerGroup());
+                            + delayedMessageAdmission.brokerGroup());
         }
         topicAccess.requirePublish(caller, known.topicId());
-        long ticket = delays.pendingTable()
-                .tickets()
-                .fromClientTicket(known.ticket())
-                .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.NOT_RESTORED_TEXT));
+        long ticket = delayedMessageAdmission
+                .pendingTable()
+                .ticketNumbering()
+                .fromClientTicket(known.delayedMessageTicket())
+                .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.MISSING_AFTER_RESTORE_TEXT));
         CancelPendingMessage command = new CancelPendingMessage(clock.millis(), ticket, known.topicId());
         proposer.propose(command, CancelResult.class, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<CancelResult> done) {
@@ -49,7 +53,8 @@ public record DelayedMessageRecaller(
             Completion<String> completion, RecallHandle handle, CancelResult withdrawal, long nowMillis) {
         switch (withdrawal) {
             case DONE, AGAIN -> completion.complete(handle.messageId());
-            case GONE, COMMITTED -> completion.reject(ErrorCode.NOT_FOUND, handle.notPendingText(nowMillis));
+            case GONE, COMMITTED ->
+                completion.reject(ErrorCode.NOT_FOUND, handle.messageNotPendingErrorText(nowMillis));
             case OTHER_TOPIC ->
                 completion.reject(
                         ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the message belongs to another topic");

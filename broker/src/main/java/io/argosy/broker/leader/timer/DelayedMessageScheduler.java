@@ -41,11 +41,11 @@ public final class DelayedMessageScheduler implements AutoCloseable {
 
     private static final long RETRY_MILLIS = 100;
     /** How often a new leader postpones deliveries until its clock is compared with the others: 2 s in total. */
-    private static final int CLOCK_CHECKS_MAX = 20;
+    private static final int CLOCK_SYNC_WAITS_MAX = 20;
     /** The maximum interval between scans. A timer alone is not enough, because the wall clock may be adjusted. */
     private static final long RESCAN_MILLIS = 1000;
 
-    private static final DueTicket BEGINNING = new DueTicket(0, 0);
+    private static final DueTicket INITIAL_SCAN_POSITION = new DueTicket(0, 0);
 
     private final CommandProposer proposer;
     private final LeadershipView leadership;
@@ -60,16 +60,16 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private final TreeSet<DueTicket> inFlight = new TreeSet<>();
     private final DelayedDeliveryPacer pacer;
     /** Where the next scan starts. All messages that are due earlier are enqueued, being enqueued or unreadable. */
-    private DueTicket scanStart = BEGINNING;
+    private DueTicket scanStart = INITIAL_SCAN_POSITION;
     /** The earliest due message whose log entry is unreadable. */
-    private Optional<DueTicket> firstUnreadable = Optional.empty();
+    private Optional<DueTicket> firstUnreadableMessage = Optional.empty();
 
-    private boolean rewindScheduled;
+    private boolean unreadableMessageRetryScheduled;
     /** Whether the last proposal has failed, so that the next scan waits for the retry timer. */
     private boolean lastProposalRejected;
 
     private boolean leading;
-    private int clockChecksLeft;
+    private int clockSyncWaitsLeft;
     private Runnable cancelWakeUp = () -> {};
     private long wakeUpMillis = Long.MAX_VALUE;
 
@@ -148,14 +148,14 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         if (leads != leading) {
             leading = leads;
             // A snapshot may have added delayed messages without notifying this scheduler.
-            scanStart = BEGINNING;
-            clockChecksLeft = CLOCK_CHECKS_MAX;
+            scanStart = INITIAL_SCAN_POSITION;
+            clockSyncWaitsLeft = CLOCK_SYNC_WAITS_MAX;
         }
         if (!leading) {
             return;
         }
-        if (clockChecksLeft > 0 && !clockSkewChecked.getAsBoolean()) {
-            clockChecksLeft--;
+        if (clockSyncWaitsLeft > 0 && !clockSkewChecked.getAsBoolean()) {
+            clockSyncWaitsLeft--;
             wakeAt(clock.millis() + RETRY_MILLIS);
             return;
         }
@@ -183,7 +183,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             scanStart = new DueTicket(nowMillis + 1, 0);
             OptionalLong next = pendingTable.nextDueTime(nowMillis + 1);
             wakeAt(Math.min(next.orElse(Long.MAX_VALUE), nowMillis + RESCAN_MILLIS));
-            scheduleRewind();
+            scheduleRetryOfUnreadableMessages();
         } else {
             scanStart = left.get(0);
             lastProposalRejected = false;
@@ -212,7 +212,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         List<DueTicket> expired = new ArrayList<>();
         PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
         Optional<DueTicket> left = Optional.empty();
-        LongFunction<Optional<PendingMessage>> finder = pendingTable.cachingFinder();
+        LongFunction<Optional<PendingMessage>> finder = pendingTable.cachingMessageLookup();
         long takenBytes = 0;
         for (DueTicket next : due) {
             if (takenBytes >= freeBytes) {
@@ -227,10 +227,10 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             } catch (RuntimeException e) {
                 // Skip this message instead of throwing. The messages that this loop has already collected are marked
                 // as in flight, and would never be delivered if the loop were aborted.
-                if (firstUnreadable.isEmpty()) {
+                if (firstUnreadableMessage.isEmpty()) {
                     log.warn("delayed messages are overdue, retrying reason={}", e.toString());
                 }
-                firstUnreadable = firstUnreadable
+                firstUnreadableMessage = firstUnreadableMessage
                         .filter(first -> first.compareTo(next) < 0)
                         .or(() -> Optional.of(next));
                 continue;
@@ -252,26 +252,26 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             releases.add(message);
         }
         releases.flush();
-        expireOutcomes(expired, nowMillis);
+        expirePendingMessageOutcomes(expired, nowMillis);
         return left;
     }
 
     /** Schedules a retry of unreadable messages. Called only after a full scan, so as not to starve later ones. */
-    private void scheduleRewind() {
-        if (firstUnreadable.isPresent() && !rewindScheduled) {
-            rewindScheduled = true;
+    private void scheduleRetryOfUnreadableMessages() {
+        if (firstUnreadableMessage.isPresent() && !unreadableMessageRetryScheduled) {
+            unreadableMessageRetryScheduled = true;
             var unused = timer.scheduleAfter(RESCAN_MILLIS, () -> runSafely(this::rewindScan));
         }
     }
 
     private void rewindScan() {
-        firstUnreadable.ifPresent(this::rewindScanTo);
-        firstUnreadable = Optional.empty();
-        rewindScheduled = false;
+        firstUnreadableMessage.ifPresent(this::rewindScanTo);
+        firstUnreadableMessage = Optional.empty();
+        unreadableMessageRetryScheduled = false;
         scan();
     }
 
-    private void expireOutcomes(List<DueTicket> expired, long nowMillis) {
+    private void expirePendingMessageOutcomes(List<DueTicket> expired, long nowMillis) {
         if (!expired.isEmpty()) {
             List<Long> tickets = expired.stream().map(DueTicket::ticket).toList();
             propose(new ExpirePendingOutcomes(nowMillis, tickets), List.copyOf(expired), 0);

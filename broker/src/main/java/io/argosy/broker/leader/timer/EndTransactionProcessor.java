@@ -32,7 +32,7 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
     @Override
     public void end(Caller caller, EndRequest request, Completion<List<Optional<BrokerError>>> completion) {
         List<TicketRange> ranges = request.ranges();
-        long count = request.ends().size();
+        long count = request.transactionEnds().size();
         for (TicketRange range : ranges) {
             count += Integer.toUnsignedLong(range.count());
         }
@@ -41,7 +41,8 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
                     ErrorCode.BAD_REQUEST,
                     count + " transactions in one request; 1 to " + TRANSACTIONS_MAX + " are allowed");
         }
-        if (!ranges.isEmpty() && (!request.ends().isEmpty() || ranges.stream().anyMatch(range -> range.count() == 0))) {
+        if (!ranges.isEmpty()
+                && (!request.transactionEnds().isEmpty() || ranges.stream().anyMatch(range -> range.count() == 0))) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST,
                     "a request must contain either ends or runs, and each run must contain tickets");
@@ -56,9 +57,9 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
                 complete(completion, Arrays.asList(results));
             }
         };
-        for (int i = 0; i < request.ends().size(); i++) {
+        for (int i = 0; i < request.transactionEnds().size(); i++) {
             int number = i;
-            endTransaction(caller, request.ends().get(i), ended -> collect.accept(ended, number));
+            endTransaction(caller, request.transactionEnds().get(i), ended -> collect.accept(ended, number));
         }
         ranges.stream()
                 .mapToInt(TicketRange::topicId)

@@ -20,7 +20,7 @@ final class TransactionCheckImmunity {
      * Returns the delay before the first transaction status check, as the message requests it. The delay is at least
      * {@link TransactionCheckScheduler#FIRST_CHECK_MILLIS}, which also applies if the requested value is not a number.
      */
-    static long millisOf(EditableMessage half) {
+    static long immunityMillisOf(EditableMessage half) {
         long millis = half.transactionRecoveryDuration()
                 .map(asked -> toMillis(asked.getSeconds()) + asked.getNanos() / 1_000_000)
                 .orElseGet(() -> toMillis(parseSeconds(half.property(PROPERTY, "0"))));

@@ -148,7 +148,7 @@ public final class TransactionCheckScheduler
     private static long firstCheckMillis(PendingMessage half) {
         try {
             return half.dueMillis()
-                    + TransactionCheckImmunity.millisOf(
+                    + TransactionCheckImmunity.immunityMillisOf(
                             EditableMessage.parse(half.bytes().duplicate()));
         } catch (IOException e) {
             // Use the default delay. The parse error is logged later, when the transaction's status check is built.
@@ -251,7 +251,7 @@ public final class TransactionCheckScheduler
                     brokerGroup,
                     half.topicId(),
                     new PendingReleaseCondition.Commit(),
-                    pendingTable.tickets().toClientTicket(half.ticket()),
+                    pendingTable.ticketNumbering().toClientTicket(half.ticket()),
                     message.id());
             ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()

@@ -42,7 +42,7 @@ final class TransactionCheckTracker {
     record Progress(int checkCount, long nextCheckMillis) {}
 
     private static final class OpenTransaction {
-        final long ticket;
+        final long halfMessageTicket;
         final Topic topic;
         final LeaderMemoryBudget.Account account;
         volatile int checkCount;
@@ -50,11 +50,11 @@ final class TransactionCheckTracker {
         /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
         boolean checkAssigned;
         /** The time before which the producer wants no status check; 0 if there is none or it has passed. */
-        volatile long immuneUntilMillis;
+        volatile long checkImmunityEndMillis;
 
-        OpenTransaction(long ticket, Topic topic, LeaderMemoryBudget.Account account) {
+        OpenTransaction(long halfMessageTicket, Topic topic, LeaderMemoryBudget.Account account) {
             this.account = account;
-            this.ticket = ticket;
+            this.halfMessageTicket = halfMessageTicket;
             this.topic = topic;
         }
     }
@@ -65,9 +65,9 @@ final class TransactionCheckTracker {
 
         final TreeSet<OpenTransaction> queue =
                 new TreeSet<>(Comparator.comparingLong((OpenTransaction open) -> open.nextCheckMillis)
-                        .thenComparingLong(open -> open.ticket));
+                        .thenComparingLong(open -> open.halfMessageTicket));
         long producerSeenMillis;
-        int immuneCount;
+        int checkImmuneTransactionCount;
     }
 
     /** Limited because a replica is waiting for the result. The next scan resumes where this one stopped. */
@@ -76,7 +76,7 @@ final class TransactionCheckTracker {
     private final PendingMessageTable pendingTable;
     private final LeaderMemoryBudget.Account memory;
     private final InstantSource clock;
-    private final Map<Long, OpenTransaction> openByTicket = new ConcurrentHashMap<>();
+    private final Map<Long, OpenTransaction> openTransactionsByTicket = new ConcurrentHashMap<>();
     private final Map<Integer, Topic> topics = new ConcurrentHashMap<>();
 
     TransactionCheckTracker(PendingMessageTable pendingTable, LeaderMemoryBudget.Account memory, InstantSource clock) {
@@ -87,9 +87,9 @@ final class TransactionCheckTracker {
 
     /** Returns the status check progress of a transaction. Thread-safe. */
     Progress progress(PendingMessage half) {
-        OpenTransaction open = openByTicket.get(half.ticket());
+        OpenTransaction open = openTransactionsByTicket.get(half.ticket());
         if (open != null) {
-            return new Progress(open.checkCount, Math.max(open.nextCheckMillis, open.immuneUntilMillis));
+            return new Progress(open.checkCount, Math.max(open.nextCheckMillis, open.checkImmunityEndMillis));
         }
         Topic topic = topics.get(half.topicId());
         boolean over = topic != null && new DueTicket(half.dueMillis(), half.ticket()).compareTo(topic.scanCursor) < 0;
@@ -99,8 +99,8 @@ final class TransactionCheckTracker {
     }
 
     void clear() {
-        openByTicket.values().forEach(open -> open.account.release(BYTES_PER_TRANSACTION));
-        openByTicket.clear();
+        openTransactionsByTicket.values().forEach(open -> open.account.release(BYTES_PER_TRANSACTION));
+        openTransactionsByTicket.clear();
         topics.clear();
     }
 
@@ -122,7 +122,7 @@ final class TransactionCheckTracker {
             wanted.put(topicId, topic);
         }
         Map<Integer, Topic> withRoom = new HashMap<>(wanted);
-        withRoom.values().removeIf(topic -> topic.immuneCount >= IMMUNE_TRANSACTIONS_MAX);
+        withRoom.values().removeIf(topic -> topic.checkImmuneTransactionCount >= IMMUNE_TRANSACTIONS_MAX);
         boolean more;
         int topicsBefore;
         do {
@@ -163,14 +163,14 @@ final class TransactionCheckTracker {
                     return false; // The scan resumes when other transactions have ended and freed memory.
                 }
                 OpenTransaction open = new OpenTransaction(due.ticket(), topic, share);
-                openByTicket.put(due.ticket(), open);
+                openTransactionsByTicket.put(due.ticket(), open);
                 open.checkAssigned = true;
                 open.nextCheckMillis = againMillis;
                 topic.queue.add(open);
                 more[0] = taker.test(half.get());
             }
             end[0] = new DueTicket(due.millis(), due.ticket() + 1);
-            boolean topicIsFull = topic != null && topic.immuneCount >= IMMUNE_TRANSACTIONS_MAX;
+            boolean topicIsFull = topic != null && topic.checkImmuneTransactionCount >= IMMUNE_TRANSACTIONS_MAX;
             return more[0] && !topicIsFull && clock.millis() - nowMillis < SCAN_MILLIS_MAX;
         });
         for (Topic topic : wanted.values()) {
@@ -209,16 +209,17 @@ final class TransactionCheckTracker {
                     continue;
                 }
                 OpenTransaction open = topic.queue.first();
-                Optional<PendingMessage> half = pendingTable.find(open.ticket).filter(TransactionCheckTracker::isOpen);
+                Optional<PendingMessage> half =
+                        pendingTable.find(open.halfMessageTicket).filter(TransactionCheckTracker::isOpen);
                 if (half.isEmpty()) {
                     untrack(open);
                     continue;
                 }
-                if (open.immuneUntilMillis > nowMillis) {
-                    postpone(open.ticket, open.immuneUntilMillis);
+                if (open.checkImmunityEndMillis > nowMillis) {
+                    postpone(open.halfMessageTicket, open.checkImmunityEndMillis);
                     continue;
                 }
-                setImmunity(open, 0);
+                setCheckImmunity(open, 0);
                 open.checkAssigned = true;
                 reschedule(open, againMillis);
                 if (!taker.test(half.get())) {
@@ -230,7 +231,7 @@ final class TransactionCheckTracker {
 
     /** Records that a producer has received the status check. */
     void onCheckSent(long ticket) {
-        OpenTransaction open = openByTicket.get(ticket);
+        OpenTransaction open = openTransactionsByTicket.get(ticket);
         if (open == null || !open.checkAssigned) {
             return; // The report is a duplicate, or the transaction has ended.
         }
@@ -246,7 +247,7 @@ final class TransactionCheckTracker {
 
     /** Frees a check for other replicas at once, because its replica has no producer that may answer it. */
     void unassignCheck(long ticket) {
-        OpenTransaction open = openByTicket.get(ticket);
+        OpenTransaction open = openTransactionsByTicket.get(ticket);
         if (open != null) {
             open.checkAssigned = false;
             reschedule(open, clock.millis() + 1);
@@ -259,17 +260,17 @@ final class TransactionCheckTracker {
      * memory.
      */
     void postpone(long ticket, long untilMillis) {
-        OpenTransaction open = openByTicket.get(ticket);
+        OpenTransaction open = openTransactionsByTicket.get(ticket);
         if (open != null) {
             open.checkAssigned = false;
-            setImmunity(open, untilMillis);
+            setCheckImmunity(open, untilMillis);
             reschedule(open, Math.min(untilMillis, clock.millis() + TransactionCheckScheduler.INTERVAL_MILLIS));
         }
     }
 
-    private static void setImmunity(OpenTransaction open, long untilMillis) {
-        open.topic.immuneCount += Long.signum(untilMillis) - Long.signum(open.immuneUntilMillis);
-        open.immuneUntilMillis = untilMillis;
+    private static void setCheckImmunity(OpenTransaction open, long untilMillis) {
+        open.topic.checkImmuneTransactionCount += Long.signum(untilMillis) - Long.signum(open.checkImmunityEndMillis);
+        open.checkImmunityEndMillis = untilMillis;
     }
 
     private static void reschedule(OpenTransaction open, long nextMillis) {
@@ -279,9 +280,9 @@ final class TransactionCheckTracker {
     }
 
     private void untrack(OpenTransaction open) {
-        setImmunity(open, 0);
+        setCheckImmunity(open, 0);
         open.topic.queue.remove(open);
-        openByTicket.remove(open.ticket);
+        openTransactionsByTicket.remove(open.halfMessageTicket);
         open.account.release(BYTES_PER_TRANSACTION);
     }
 }

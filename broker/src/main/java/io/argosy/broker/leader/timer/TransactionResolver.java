@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TransactionResolver {
 
-    private static final int ROUNDS_MAX = 4;
+    private static final int DECISION_BATCHES_IN_FLIGHT_MAX = 4;
     private static final int DECISIONS_PER_ROUND_MAX = 1024;
     /** Further commits and rollbacks are rejected, which happens while the log or the state machine is stalled. */
     private static final int QUEUED_DECISIONS_MAX = 100_000;
@@ -63,7 +63,7 @@ public final class TransactionResolver {
         OUTCOME_UNKNOWN
     }
 
-    private record Decision(int topicId, long ticket, boolean commit) {}
+    private record Decision(int topicId, long halfMessageTicket, boolean commit) {}
 
     private record QueuedDecision(Decision decision, Consumer<EndResult> callback) {}
 
@@ -76,7 +76,7 @@ public final class TransactionResolver {
 
     // Guarded by this.
     private final Deque<QueuedDecision> queuedDecisions = new ArrayDeque<>();
-    private int roundsInFlight;
+    private int decisionBatchesInFlight;
 
     /** @param workers an executor whose tasks may read the state store and the log */
     public TransactionResolver(
@@ -102,7 +102,7 @@ public final class TransactionResolver {
             callback.accept(EndResult.OTHER_BROKER_GROUP);
             return;
         }
-        OptionalLong ticket = pendingTable.tickets().fromClientTicket(id.ticket());
+        OptionalLong ticket = pendingTable.ticketNumbering().fromClientTicket(id.delayedMessageTicket());
         if (ticket.isEmpty()) {
             callback.accept(EndResult.UNKNOWN_TRANSACTION);
             return;
@@ -113,16 +113,16 @@ public final class TransactionResolver {
             if (!full) {
                 queuedDecisions.add(
                         new QueuedDecision(new Decision(id.topicId(), ticket.getAsLong(), commit), callback));
-                if (roundsInFlight == ROUNDS_MAX) {
+                if (decisionBatchesInFlight == DECISION_BATCHES_IN_FLIGHT_MAX) {
                     return;
                 }
-                roundsInFlight++;
+                decisionBatchesInFlight++;
             }
         }
         if (full) {
             callback.accept(EndResult.BUSY);
         } else {
-            workers.execute(this::runRound);
+            workers.execute(this::processNextDecisionBatch);
         }
     }
 
@@ -151,7 +151,7 @@ public final class TransactionResolver {
 
     /** Tries to commit a producer's batch with one log entry, and otherwise commits each transaction separately. */
     private void commitWholeBatch(TicketRange run, ObjIntConsumer<EndResult> response, Runnable singly) {
-        OptionalLong firstTicket = pendingTable.tickets().fromClientTicket(run.firstTicket());
+        OptionalLong firstTicket = pendingTable.ticketNumbering().fromClientTicket(run.firstTicket());
         Optional<CompactBatch> batch =
                 firstTicket.isPresent() ? findHalfMessageBatch(run, firstTicket.getAsLong()) : Optional.empty();
         if (batch.isEmpty()) {
@@ -190,7 +190,7 @@ public final class TransactionResolver {
         }
     }
 
-    private void runRound() {
+    private void processNextDecisionBatch() {
         Map<Decision, List<Consumer<EndResult>>> ends = new LinkedHashMap<>();
         synchronized (this) {
             while (!queuedDecisions.isEmpty() && ends.size() < DECISIONS_PER_ROUND_MAX) {
@@ -198,24 +198,24 @@ public final class TransactionResolver {
                 ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.callback);
             }
             if (ends.isEmpty()) {
-                roundsInFlight--;
+                decisionBatchesInFlight--;
                 return;
             }
         }
-        new Round(ends).start();
+        new DecisionBatch(ends).start();
     }
 
     /** Commits and rollbacks that are proposed together. In flight until all its entries are applied or fail. */
-    private final class Round {
+    private final class DecisionBatch {
 
         private final List<Decision> decisions;
         private final Map<Decision, List<Consumer<EndResult>>> pendingCallbacks;
         private final long nowMillis = clock.millis();
-        private final PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
+        private final PendingMessageBodyReader bodyReader = new PendingMessageBodyReader(pendingReader);
         /** The unfinished log entries, plus 1 while entries are being proposed, so that it cannot reach 0 early. */
         private final AtomicInteger outstandingEntries = new AtomicInteger(1);
 
-        Round(Map<Decision, List<Consumer<EndResult>>> ends) {
+        DecisionBatch(Map<Decision, List<Consumer<EndResult>>> ends) {
             this.decisions = List.copyOf(ends.keySet());
             this.pendingCallbacks = new ConcurrentHashMap<>(ends);
         }
@@ -233,16 +233,19 @@ public final class TransactionResolver {
                     runSafely(decision, () -> addDecision(decision, commits));
                 }
                 commits.flush();
-                reads.failure().ifPresent(reason -> log.warn("transactions cannot be committed now reason={}", reason));
+                bodyReader
+                        .failure()
+                        .ifPresent(reason -> log.warn("transactions cannot be committed now reason={}", reason));
             } finally {
-                onPartFinished();
+                onOutstandingEntryFinished();
             }
         }
 
         private void addDecision(Decision decision, PendingEnqueueBatcher commits) {
-            Optional<PendingMessage> found = decision.commit ? find(decision).flatMap(reads::withBody) : find(decision);
+            Optional<PendingMessage> found =
+                    decision.commit ? find(decision).flatMap(bodyReader::withBody) : find(decision);
             if (found.isEmpty()) {
-                respondAfterConfirmation(decision);
+                respondAfterLeadershipConfirmed(decision);
             } else if (found.get().state() != PendingMessage.State.HALF) {
                 respond(decision, resultOf(found, decision.commit));
             } else if (decision.commit) {
@@ -257,7 +260,7 @@ public final class TransactionResolver {
          * leader. A deposed leader may lack the newest transactions. A wrong response would be final, because producers
          * do not retry after this error.
          */
-        private void respondAfterConfirmation(Decision decision) {
+        private void respondAfterLeadershipConfirmed(Decision decision) {
             outstandingEntries.incrementAndGet();
             var unused = proposer.confirmLeadership()
                     .whenCompleteAsync((index, failure) -> onLeadershipChecked(decision, failure == null), workers);
@@ -271,12 +274,14 @@ public final class TransactionResolver {
                     respond(decision, retry ? EndResult.NOT_LEADER : EndResult.UNKNOWN_TRANSACTION);
                 });
             } finally {
-                onPartFinished();
+                onOutstandingEntryFinished();
             }
         }
 
         private Optional<PendingMessage> find(Decision decision) {
-            return pendingTable.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
+            return pendingTable
+                    .find(decision.halfMessageTicket)
+                    .filter(message -> message.topicId() == decision.topicId);
         }
 
         /** Reports a failure of the task for this transaction only, so that the others still get a response. */
@@ -288,7 +293,7 @@ public final class TransactionResolver {
             } catch (StoreClosedException e) {
                 respond(decision, EndResult.OUTCOME_UNKNOWN);
             } catch (RuntimeException e) {
-                log.error("a transaction cannot be ended now ticket={}", decision.ticket, e);
+                log.error("a transaction cannot be ended now ticket={}", decision.halfMessageTicket, e);
                 respond(decision, EndResult.OUTCOME_UNKNOWN);
             }
         }
@@ -311,7 +316,7 @@ public final class TransactionResolver {
                                             : failureResult(outcome)));
                 }
             } finally {
-                onPartFinished();
+                onOutstandingEntryFinished();
             }
         }
 
@@ -322,9 +327,9 @@ public final class TransactionResolver {
             }
         }
 
-        private void onPartFinished() {
+        private void onOutstandingEntryFinished() {
             if (outstandingEntries.decrementAndGet() == 0) {
-                workers.execute(TransactionResolver.this::runRound);
+                workers.execute(TransactionResolver.this::processNextDecisionBatch);
             }
         }
     }

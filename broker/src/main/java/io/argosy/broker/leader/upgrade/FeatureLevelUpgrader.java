@@ -117,7 +117,7 @@ public final class FeatureLevelUpgrader {
         }
 
         /** Returns the highest feature level that all replicas support, or 0 if a replica did not respond. */
-        int commonLevel() {
+        int levelSupportedByAllMembers() {
             return responses.keySet().stream()
                     .mapToInt(member -> levelOf(member).orElse(0))
                     .min()
@@ -238,7 +238,7 @@ public final class FeatureLevelUpgrader {
     }
 
     private void evaluatePollRound(PollRound finishedRound, RaftStatus status, long now) {
-        int common = finishedRound.commonLevel();
+        int common = finishedRound.levelSupportedByAllMembers();
         OptionalInt next = OptionalInt.empty();
         boolean atOnce = !requests.isEmpty() || !brokerGroupHasData.getAsBoolean();
         timeUntilUpgrade = Optional.empty();

@@ -41,12 +41,12 @@ public final class PreUpgradeDataCheck implements BooleanSupplier {
             return false;
         }
         if (cachedResult.isEmpty()) {
-            cachedResult = Optional.of(logPredatesStart());
+            cachedResult = Optional.of(logPredatesBrokerStart());
         }
         return cachedResult.get();
     }
 
-    private boolean logPredatesStart() {
+    private boolean logPredatesBrokerStart() {
         try {
             for (LogEntry entry : log.readBlocking(1, SCAN_BYTES)) {
                 if (entry.type() == EntryType.COMMAND) {

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 final class BloomFilter {
 
     private static final int BITS_PER_ELEMENT = 12;
-    private static final int PROBES = 8;
+    private static final int HASH_FUNCTION_COUNT = 8;
 
     private BloomFilter() {}
 
@@ -17,7 +17,7 @@ final class BloomFilter {
         long size = bits.capacity() * 8L;
         for (int i = 0; i < count; i++) {
             long step = BytesHash.mix(marks[i]) | 1;
-            for (int probe = 0; probe < PROBES; probe++) {
+            for (int probe = 0; probe < HASH_FUNCTION_COUNT; probe++) {
                 long bit = Long.remainderUnsigned(marks[i] + probe * step, size);
                 int at = (int) (bit >>> 3);
                 bits.put(at, (byte) (bits.get(at) | 1 << (bit & 7)));
@@ -34,7 +34,7 @@ final class BloomFilter {
     static boolean mightContain(ByteBuffer bits, long hash) {
         long size = bits.remaining() * 8L;
         long step = BytesHash.mix(hash) | 1;
-        for (int probe = 0; probe < PROBES; probe++) {
+        for (int probe = 0; probe < HASH_FUNCTION_COUNT; probe++) {
             long bit = Long.remainderUnsigned(hash + probe * step, size);
             if ((bits.get(bits.position() + (int) (bit >>> 3)) & 1 << (bit & 7)) == 0) {
                 return false;

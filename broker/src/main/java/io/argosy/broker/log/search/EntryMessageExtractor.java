@@ -38,7 +38,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
             PublishBatch batch,
             SearchMatcher matcher,
             Consumer<MessageLogOccurrence> found) {
-        Optional<ConditionalEnqueue.Cause> cause = messages.cause();
+        Optional<ConditionalEnqueue.Cause> cause = messages.enqueueCause();
         List<PendingReleaseCondition> conditions = null; // Decoded at the first match.
         List<ConditionalEnqueue.QueueTarget> places = cause.filter(ConditionalEnqueue.AtomicSend.class::isInstance)
                 .map(together -> ((ConditionalEnqueue.AtomicSend) together).targets())
@@ -87,7 +87,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
         Optional<CompactBatchExpander> expansion = topics.topic(batch.topicId())
                 .map(TopicView::name)
                 .flatMap(name -> batch.decompressBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
-        Optional<ConditionalEnqueue.Cause> reason = messages.cause();
+        Optional<ConditionalEnqueue.Cause> reason = messages.enqueueCause();
         List<PendingReleaseCondition> conditions = messages.releaseConditions();
         expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageLogOccurrence(
                 entry.index(),

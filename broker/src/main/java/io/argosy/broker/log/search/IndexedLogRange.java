@@ -11,7 +11,7 @@ package io.argosy.broker.log.search;
  * @param location the location of the filter on disk
  */
 record IndexedLogRange(
-        long fromIndex, long toIndex, long firstMillis, long lastMillis, long logBytes, FilterLocation location) {
+        long fromIndex, long toIndex, long firstMillis, long lastMillis, long logBytes, BloomFilterLocation location) {
 
     /**
      * The location of a Bloom filter in a file of the search index.
@@ -19,8 +19,13 @@ record IndexedLogRange(
      * @param fileNumber the number in the file's name
      * @param position the byte position of the filter. In the file, the filter is followed by the commit times of the
      *     log entries that it covers
-     * @param keysByTopic whether the filter has the old format, in which the hash of a message key depends on the topic
+     * @param keyHashesIncludeTopic whether the filter has the old format, in which the hash of a message key depends on the topic
      */
-    record FilterLocation(
-            long fileNumber, long position, int filterBytes, int commitTimesBytes, int crc, boolean keysByTopic) {}
+    record BloomFilterLocation(
+            long fileNumber,
+            long position,
+            int filterBytes,
+            int commitTimesBytes,
+            int crc,
+            boolean keyHashesIncludeTopic) {}
 }

@@ -1,7 +1,7 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.log.search.SearchIndexFiles.FilterData;
+import io.argosy.broker.log.search.SearchIndexFiles.BloomFilterData;
 import io.argosy.raft.LogEntry;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -17,13 +17,13 @@ import java.util.function.Predicate;
 final class IndexedLogScanner {
 
     /** The initial entries per step in a range without a Bloom filter. Small, because entries may be large. */
-    private static final int STRIDE_MIN = 64;
+    private static final int ENTRIES_PER_SCAN_STEP_MIN = 64;
 
-    private static final int STRIDE_MAX = 4096;
-    private static final long STRIDE_BYTES = 1 << 20;
+    private static final int ENTRIES_PER_SCAN_STEP_MAX = 4096;
+    private static final long TARGET_BYTES_PER_SCAN_STEP = 1 << 20;
 
     /** A newest-first search reads forward, buffers up to one page of matches and then reverses them. */
-    private static final int BUFFERED_MAX = 1000;
+    private static final int BUFFERED_MATCHES_MAX = 1000;
 
     private static final long BUFFERED_BYTES_MAX = SearchPageBuilder.BYTES_MAX;
 
@@ -37,7 +37,7 @@ final class IndexedLogScanner {
     private final LogIndexer index;
     private final SequentialLogReader reader;
     private final BooleanSupplier timedOut;
-    private int stride = STRIDE_MIN;
+    private int entriesPerScanStep = ENTRIES_PER_SCAN_STEP_MIN;
 
     /**
      * Creates a scanner for one search.
@@ -67,7 +67,7 @@ final class IndexedLogScanner {
      *     the visitor stopped it
      */
     Optional<Long> visitEntries(
-            long from, long to, Predicate<FilterData> bloomFilterTest, Predicate<LogEntry> visitor) {
+            long from, long to, Predicate<BloomFilterData> bloomFilterTest, Predicate<LogEntry> visitor) {
         long at = from;
         while (at <= to) {
             ScanRange span = rangeFrom(at, to);
@@ -165,7 +165,7 @@ final class IndexedLogScanner {
         void add(MessageLogOccurrence next) {
             bufferedMatches.addLast(next);
             bytes += next.bytes().remaining();
-            while (bufferedMatches.size() > BUFFERED_MAX
+            while (bufferedMatches.size() > BUFFERED_MATCHES_MAX
                     || (bytes > BUFFERED_BYTES_MAX && bufferedMatches.size() > 1)) {
                 bytes -= bufferedMatches.removeFirst().bytes().remaining();
                 overflowed = true;
@@ -196,7 +196,9 @@ final class IndexedLogScanner {
         long before = reader.bytes();
         boolean all = reader.visit(span.fromIndex, to, visitor);
         if (span.indexedRange.isEmpty()) {
-            stride = reader.bytes() - before < STRIDE_BYTES ? Math.min(STRIDE_MAX, 2 * stride) : STRIDE_MIN;
+            entriesPerScanStep = reader.bytes() - before < TARGET_BYTES_PER_SCAN_STEP
+                    ? Math.min(ENTRIES_PER_SCAN_STEP_MAX, 2 * entriesPerScanStep)
+                    : ENTRIES_PER_SCAN_STEP_MIN;
         }
         return all;
     }
@@ -207,7 +209,7 @@ final class IndexedLogScanner {
             return new ScanRange(at, Math.min(last, part.getValue().toIndex()), Optional.of(part.getValue()));
         }
         Long next = index.files().ranges().higherKey(at);
-        long end = Math.min(last, at + stride - 1);
+        long end = Math.min(last, at + entriesPerScanStep - 1);
         return new ScanRange(at, next == null ? end : Math.min(end, next - 1), Optional.empty());
     }
 
@@ -216,14 +218,14 @@ final class IndexedLogScanner {
         if (part != null && part.getValue().toIndex() >= at) {
             return new ScanRange(Math.max(first, part.getKey()), at, Optional.of(part.getValue()));
         }
-        long begin = Math.max(first, at - stride + 1);
+        long begin = Math.max(first, at - entriesPerScanStep + 1);
         return new ScanRange(
                 part == null ? begin : Math.max(begin, part.getValue().toIndex() + 1), at, Optional.empty());
     }
 
-    private boolean mightContain(ScanRange span, Predicate<FilterData> bloomFilterTest) {
+    private boolean mightContain(ScanRange span, Predicate<BloomFilterData> bloomFilterTest) {
         return span.indexedRange
-                .flatMap(index.files()::readFilter)
+                .flatMap(index.files()::readBloomFilter)
                 .map(bloomFilterTest::test)
                 .orElse(true);
     }

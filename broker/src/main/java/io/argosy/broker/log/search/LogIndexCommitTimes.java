@@ -17,10 +17,10 @@ final class LogIndexCommitTimes {
     private final long[] indexes = new long[SAMPLES_MAX];
     private final long[] times = new long[SAMPLES_MAX];
     private int count;
-    private long unknownUpTo;
+    private long timesUnknownUpToIndex;
 
     synchronized void markUnknownUpTo(long index) {
-        unknownUpTo = Math.max(unknownUpTo, index);
+        timesUnknownUpToIndex = Math.max(timesUnknownUpToIndex, index);
     }
 
     /** Records that all entries up to the index were committed by that time. Neither value may decrease. */
@@ -39,7 +39,7 @@ final class LogIndexCommitTimes {
 
     /** Returns the earliest recorded time by which the entry was known to be committed, if any. */
     synchronized OptionalLong commitTimeOf(long index) {
-        for (int i = 0; index > unknownUpTo && i < count; i++) {
+        for (int i = 0; index > timesUnknownUpToIndex && i < count; i++) {
             if (indexes[i] >= index) {
                 return OptionalLong.of(times[i]);
             }
@@ -63,12 +63,12 @@ final class LogIndexCommitTimes {
     synchronized ByteBuffer encode(long fromIndex, long toIndex) {
         ByteBuffer bytes = ByteBuffer.allocate(16 * (count + 1));
         boolean last = false;
-        if (unknownUpTo >= fromIndex) {
-            bytes.putLong(unknownUpTo).putLong(UNKNOWN);
-            last = unknownUpTo >= toIndex;
+        if (timesUnknownUpToIndex >= fromIndex) {
+            bytes.putLong(timesUnknownUpToIndex).putLong(UNKNOWN);
+            last = timesUnknownUpToIndex >= toIndex;
         }
         for (int i = 0; i < count && !last; i++) {
-            if (indexes[i] >= fromIndex && indexes[i] > unknownUpTo) {
+            if (indexes[i] >= fromIndex && indexes[i] > timesUnknownUpToIndex) {
                 bytes.putLong(indexes[i]).putLong(times[i]);
                 last = indexes[i] >= toIndex;
             }

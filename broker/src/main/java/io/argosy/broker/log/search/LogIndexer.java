@@ -59,21 +59,21 @@ public final class LogIndexer implements AutoCloseable {
     private long rangeStartIndex = 1;
     private long nextIndex = 1;
     private long currentRangeBytes;
-    private long firstMillis;
-    private long lastMillis;
+    private long rangeFirstTimestampMillis;
+    private long rangeLastTimestampMillis;
     private long[] hashes = new long[1 << 12];
     private int hashCount;
     /** A range with an unreadable entry gets a match-all filter, so that searches find the entry after a repair. */
     private boolean corrupt;
 
-    private long recordedIndex = -1;
-    private long seenRemovalCount = -1;
+    private long commitTimesRecordedUpToIndex = -1;
+    private long lastSeenBloomFilterRemovalCount = -1;
     private long knownFirstIndex;
 
     private long seenLogBytes = Long.MAX_VALUE;
-    private boolean busy;
+    private boolean writeRateHigh;
     /** Entries below this index were left unindexed until the write rate falls; 0 if none were. */
-    private long skippedToIndex;
+    private long indexingSkippedBelowIndex;
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint, and nothing depends on it.
     private LogIndexer(
@@ -146,14 +146,14 @@ public final class LogIndexer implements AutoCloseable {
         if (part == null || part.getValue().toIndex() < index) {
             return open;
         }
-        return files.readFilter(part.getValue())
+        return files.readBloomFilter(part.getValue())
                 .map(data -> LogIndexCommitTimes.findInSerialized(data.commitTimes(), index))
                 .orElse(OptionalLong.empty());
     }
 
     private void run() {
         while (!closed) {
-            long rest = busy ? BUSY_PAUSE_NANOS : PAUSE_NANOS;
+            long rest = writeRateHigh ? BUSY_PAUSE_NANOS : PAUSE_NANOS;
             try {
                 if (indexNext()) {
                     rest = 0;
@@ -175,22 +175,24 @@ public final class LogIndexer implements AutoCloseable {
     private boolean indexNext() throws IOException {
         RaftStatus status = node.status();
         long applied = status.appliedIndex();
-        busy = isWriteRateHigh.test(Math.max(0, status.logBytes() - seenLogBytes));
+        writeRateHigh = isWriteRateHigh.test(Math.max(0, status.logBytes() - seenLogBytes));
         seenLogBytes = status.logBytes();
-        if (recordedIndex < 0) {
+        if (commitTimesRecordedUpToIndex < 0) {
             // Entries that exist at startup were committed at an unknown earlier time.
-            recordedIndex = Math.max(applied, node.status().lastIndex());
-            commitTimes.markUnknownUpTo(recordedIndex);
-        } else if (applied > recordedIndex) {
+            commitTimesRecordedUpToIndex = Math.max(applied, node.status().lastIndex());
+            commitTimes.markUnknownUpTo(commitTimesRecordedUpToIndex);
+        } else if (applied > commitTimesRecordedUpToIndex) {
             commitTimes.add(applied, clock.millis());
-            recordedIndex = applied;
+            commitTimesRecordedUpToIndex = applied;
         }
-        if (busy && nextIndex <= applied && messageLog.cachedEntry(nextIndex).isEmpty()) {
-            skippedToIndex = applied + 1;
-            continueAt(skippedToIndex);
-        } else if (!busy && skippedToIndex > 0) {
+        if (writeRateHigh
+                && nextIndex <= applied
+                && messageLog.cachedEntry(nextIndex).isEmpty()) {
+            indexingSkippedBelowIndex = applied + 1;
+            continueAt(indexingSkippedBelowIndex);
+        } else if (!writeRateHigh && indexingSkippedBelowIndex > 0) {
             continueAt(1);
-            skippedToIndex = 0;
+            indexingSkippedBelowIndex = 0;
         }
         long first = messageLog.firstIndex();
         Map.Entry<Long, IndexedLogRange> oldest = files.ranges().firstEntry();
@@ -199,11 +201,11 @@ public final class LogIndexer implements AutoCloseable {
         }
         // Searching the whole log for unindexed entries is slow. Do it only if Bloom filters were removed or the start
         // of the log has moved.
-        long removed = files.removalCount();
-        boolean all = removed != seenRemovalCount || first > rangeStartIndex || first < knownFirstIndex;
-        seenRemovalCount = removed;
+        long removed = files.bloomFilterRemovalCount();
+        boolean all = removed != lastSeenBloomFilterRemovalCount || first > rangeStartIndex || first < knownFirstIndex;
+        lastSeenBloomFilterRemovalCount = removed;
         knownFirstIndex = first;
-        long gap = firstUnindexed(all ? Math.max(first, skippedToIndex) : rangeStartIndex);
+        long gap = firstUnindexed(all ? Math.max(first, indexingSkippedBelowIndex) : rangeStartIndex);
         if (gap != rangeStartIndex) {
             startRange(gap);
         }
@@ -215,7 +217,7 @@ public final class LogIndexer implements AutoCloseable {
         SequentialLogReader scan = new SequentialLogReader(messageLog);
         boolean whole = scan.visit(nextIndex, end, entry -> {
             addEntry(entry);
-            return currentRangeBytes < rangeBytes && !closed && !(busy && scan.diskBytes() > 0);
+            return currentRangeBytes < rangeBytes && !closed && !(writeRateHigh && scan.diskBytes() > 0);
         });
         corrupt |= scan.corruptCount() > 0;
         if (whole) {
@@ -251,8 +253,8 @@ public final class LogIndexer implements AutoCloseable {
         rangeStartIndex = index;
         nextIndex = index;
         currentRangeBytes = 0;
-        firstMillis = 0;
-        lastMillis = 0;
+        rangeFirstTimestampMillis = 0;
+        rangeLastTimestampMillis = 0;
         hashCount = 0;
         corrupt = false;
     }
@@ -262,8 +264,9 @@ public final class LogIndexer implements AutoCloseable {
         currentRangeBytes += entry.frameBytes();
         if (entry.type() == EntryType.COMMAND) {
             long millis = Command.timestampMillisOf(entry.payload());
-            firstMillis = firstMillis == 0 ? millis : Math.min(firstMillis, millis);
-            lastMillis = Math.max(lastMillis, millis);
+            rangeFirstTimestampMillis =
+                    rangeFirstTimestampMillis == 0 ? millis : Math.min(rangeFirstTimestampMillis, millis);
+            rangeLastTimestampMillis = Math.max(rangeLastTimestampMillis, millis);
             SearchIndexHashes.forEachHash(entry, this::addHash);
         }
     }
@@ -287,13 +290,13 @@ public final class LogIndexer implements AutoCloseable {
                 new IndexedLogRange(
                         rangeStartIndex,
                         to,
-                        firstMillis,
-                        lastMillis,
+                        rangeFirstTimestampMillis,
+                        rangeLastTimestampMillis,
                         currentRangeBytes,
-                        new IndexedLogRange.FilterLocation(0, 0, 0, 0, 0, false)),
+                        new IndexedLogRange.BloomFilterLocation(0, 0, 0, 0, 0, false)),
                 corrupt ? BloomFilter.matchAll() : BloomFilter.of(hashes, distinct),
                 commitTimes.encode(rangeStartIndex, to));
-        if (skippedToIndex == 0) {
+        if (indexingSkippedBelowIndex == 0) {
             // The commit times of these log entries are on disk now, so drop them from memory. Do not drop any while
             // earlier entries are unindexed because of a high write rate: their times are still needed.
             commitTimes.removeUpTo(to);

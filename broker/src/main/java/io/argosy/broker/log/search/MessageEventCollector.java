@@ -65,7 +65,7 @@ final class MessageEventCollector {
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
     /** The index of the last log entry in which an operator changed the consumer group's offset. */
-    private final Map<GroupPosition, Long> lastResets = new HashMap<>();
+    private final Map<GroupPosition, Long> lastOffsetResetLogIndexes = new HashMap<>();
 
     private final ProtoMessageValidator validator = new ProtoMessageValidator();
     private Optional<ByteBuffer> message = Optional.empty();
@@ -110,9 +110,10 @@ final class MessageEventCollector {
         LongStream deliveryTimes = events.stream()
                 .filter(other ->
                         other.logIndex() > event.logIndex() && !other.group().isEmpty())
-                .mapToLong(Event::millis);
+                .mapToLong(Event::timestampMillis);
         return event.withCommitTime(LongStream.concat(deliveryTimes, event.committedMillis().stream())
-                .filter(estimate -> estimate >= event.millis() && estimate - event.millis() <= COMMIT_DELAY_MILLIS_MAX)
+                .filter(estimate -> estimate >= event.timestampMillis()
+                        && estimate - event.timestampMillis() <= COMMIT_DELAY_MILLIS_MAX)
                 .min());
     }
 
@@ -165,8 +166,11 @@ final class MessageEventCollector {
                 && occurrence.cause().filter(AtomicSend.class::isInstance).isPresent();
         if (occurrence.cause().isPresent()
                 && !repeated
-                && wasRejected(
-                        occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal())) {
+                && wasEnqueueRejected(
+                        occurrence.topicId(),
+                        occurrence.queueId(),
+                        occurrence.logIndex(),
+                        occurrence.ordinalInEntry())) {
             return true;
         }
         if (message.isEmpty()) {
@@ -174,7 +178,7 @@ final class MessageEventCollector {
         }
         firstLogIndex = Math.min(firstLogIndex, occurrence.logIndex());
         if (occurrence.condition().isPresent()) {
-            pendingOccurrences.put(occurrence.ticket(), occurrence.withoutBytes());
+            pendingOccurrences.put(occurrence.pendingMessageTicket(), occurrence.withoutBytes());
             if (occurrence.condition().get() instanceof PendingReleaseCondition.Time time) {
                 add(occurrence, EventType.WAITS_FOR_TIME, QueuePosition.NONE, time.millis());
             } else {
@@ -184,7 +188,8 @@ final class MessageEventCollector {
         }
         OptionalLong offset = messages.sources()
                 .queues()
-                .offsetOf(occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
+                .offsetOf(
+                        occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinalInEntry());
         if (offset.isPresent()) {
             QueuePosition position = new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset.getAsLong());
             positions.add(position);
@@ -192,7 +197,7 @@ final class MessageEventCollector {
                 redriveTargetGroups.put(position, redrive.targetGroup());
             }
         }
-        addEnqueued(occurrence, offset.orElse(QueuePosition.NONE));
+        addEnqueuedEvent(occurrence, offset.orElse(QueuePosition.NONE));
         return events.size() < EVENTS_MAX;
     }
 
@@ -201,7 +206,7 @@ final class MessageEventCollector {
      * that no longer held when it was applied. Also returns false if the answer is unknown because the message may have
      * been deleted since.
      */
-    private boolean wasRejected(int topicId, int queueId, long logIndex, int ordinal) {
+    private boolean wasEnqueueRejected(int topicId, int queueId, long logIndex, int ordinal) {
         QueueIndex queues = messages.sources().queues();
         if (messages.sources().topics().topic(topicId).isEmpty()
                 || queues.offsetOf(topicId, queueId, logIndex, ordinal).isPresent()) {
@@ -212,21 +217,22 @@ final class MessageEventCollector {
                         .isPresent();
     }
 
-    private boolean wasRejected(LogEntry entry, AtomicSend atomic) {
+    private boolean wasEnqueueRejected(LogEntry entry, AtomicSend atomic) {
         return atomic.targets().stream()
                 .filter(target -> target.messageCount() > 0)
                 .findFirst()
-                .filter(target -> wasRejected(target.topicId(), target.queueId(), entry.index(), 0))
+                .filter(target -> wasEnqueueRejected(target.topicId(), target.queueId(), entry.index(), 0))
                 .isPresent();
     }
 
-    private void addEnqueued(MessageLogOccurrence occurrence, long offset) {
+    private void addEnqueuedEvent(MessageLogOccurrence occurrence, long offset) {
         ConditionalEnqueue.Cause cause = occurrence.cause().orElse(null);
         if (cause instanceof ConditionalEnqueue.PendingDue) {
             boolean timed = validator.scan(occurrence.bytes()) && validator.hasDeliveryTimestamp();
             add(occurrence, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
-        } else if (cause != null && cause.movedMessage().isPresent()) {
-            ConditionalEnqueue.LeasedMessage settled = cause.movedMessage().get();
+        } else if (cause != null && cause.deadLetteredOrRedrivenMessage().isPresent()) {
+            ConditionalEnqueue.LeasedMessage settled =
+                    cause.deadLetteredOrRedrivenMessage().get();
             String group = settled.group();
             boolean deadLetter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
             events.add(new Event(
@@ -315,9 +321,9 @@ final class MessageEventCollector {
     }
 
     private void addAtomicAcknowledgements(LogEntry entry, MessageEntry batch) {
-        if (batch.storedCause().orElse(null) instanceof AtomicSend atomic) {
+        if (batch.enqueueCauseUnlessCompact().orElse(null) instanceof AtomicSend atomic) {
             for (ConditionalEnqueue.LeasedMessage input : atomic.ackedMessages()) {
-                if (positions.contains(positionOf(input)) && !wasRejected(entry, atomic)) {
+                if (positions.contains(positionOf(input)) && !wasEnqueueRejected(entry, atomic)) {
                     add(entry, EventType.ACKNOWLEDGED, positionOf(input), input.group());
                 }
             }
@@ -341,14 +347,14 @@ final class MessageEventCollector {
                 Lease lease = leases.remove(reader);
                 // This acknowledgement means "skipped", not "processed", in two cases: the message was never delivered
                 // because no filter matched it, or this log entry resets the consumer group's offset.
-                if (lease == null || lastResets.getOrDefault(reader, 0L) == entry.index()) {
+                if (lease == null || lastOffsetResetLogIndexes.getOrDefault(reader, 0L) == entry.index()) {
                     onSkipped(entry, reader);
                 } else {
                     add(entry, EventType.ACKNOWLEDGED, position, reader.group);
                 }
             }
         } else if (change instanceof ProgressChange.OffsetReset reset) {
-            lastResets.put(reader, entry.index());
+            lastOffsetResetLogIndexes.put(reader, entry.index());
             leases.remove(reader);
             if (reset.baseOffset() > offset) {
                 onSkipped(entry, reader);
@@ -358,7 +364,7 @@ final class MessageEventCollector {
                 add(entry, EventType.WENT_BACK, position, reader.group);
             }
         } else if (change instanceof ProgressChange.Skipped skipped) {
-            lastResets.put(reader, entry.index());
+            lastOffsetResetLogIndexes.put(reader, entry.index());
             if (skipped.offset() > offset) {
                 onSkipped(entry, reader);
             }
@@ -396,7 +402,8 @@ final class MessageEventCollector {
         }
         Lease before = leases.put(reader, lease);
         boolean unassigned = lease.clientId().isEmpty();
-        if (lease.isStale() || (before == null && unassigned && lease.failure().isEmpty())) {
+        if (lease.isStaleAfterSeek()
+                || (before == null && unassigned && lease.failure().isEmpty())) {
             return; // No consumer holds the message.
         }
         boolean same = before != null

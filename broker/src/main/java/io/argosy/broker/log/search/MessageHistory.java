@@ -63,19 +63,19 @@ public record MessageHistory(
     /**
      * One event in the message's history.
      *
-     * @param millis the event time, by the leader's clock
+     * @param timestampMillis the event time, by the leader's clock
      * @param position the message's queue position
      * @param destination the destination, if the message was dead-lettered or redriven
      * @param group the consumer group, or empty if the event concerns none
      * @param client the ID of the client that received the message
-     * @param untilMillis when the message is due or becomes visible again; 0 if not applicable
+     * @param dueOrVisibleAtMillis when the message is due or becomes visible again; 0 if not applicable
      * @param failure the failure reason that the consumer reported, or empty
      * @param lastAttempt whether the failed attempt was the last one
      * @param committedMillis when the entry was committed, if this replica knows that to within a second
      */
     public record Event(
             EventType type,
-            long millis,
+            long timestampMillis,
             long logIndex,
             long term,
             QueuePosition position,
@@ -83,14 +83,14 @@ public record MessageHistory(
             String group,
             String client,
             int attempt,
-            long untilMillis,
+            long dueOrVisibleAtMillis,
             String reason,
             String failure,
             boolean lastAttempt,
             OptionalLong committedMillis) {
 
         Event withCommitTime(OptionalLong time) {
-            return copyWith(untilMillis, lastAttempt, time);
+            return copyWith(dueOrVisibleAtMillis, lastAttempt, time);
         }
 
         Event asLastAttempt() {
@@ -100,7 +100,7 @@ public record MessageHistory(
         private Event copyWith(long until, boolean isLast, OptionalLong time) {
             return new Event(
                     type,
-                    millis,
+                    timestampMillis,
                     logIndex,
                     term,
                     position,
@@ -142,7 +142,7 @@ public record MessageHistory(
             DeliveryState state,
             int attempts,
             String client,
-            long untilMillis,
+            long dueOrVisibleAtMillis,
             List<String> filters,
             boolean lastAttempt) {
         public GroupStatus {

@@ -66,7 +66,11 @@ public record MessageHistoryExplainer(
                 .thenComparing(fate -> fate.position().topicId())
                 .thenComparing(fate -> fate.position().offset()));
         return new MessageHistory(
-                story.message(), withLastAttempts(events, statuses), statuses, story.isComplete(), story.readBytes());
+                story.message(),
+                markLastDeliveryAttempts(events, statuses),
+                statuses,
+                story.isComplete(),
+                story.readBytes());
     }
 
     /**
@@ -74,7 +78,7 @@ public record MessageHistoryExplainer(
      * distinguish a last attempt from other failures. A failure counts as the last if the message then moved, or is
      * about to move, to the dead-letter queue.
      */
-    private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> statuses) {
+    private static List<Event> markLastDeliveryAttempts(List<Event> events, List<GroupStatus> statuses) {
         Set<GroupPosition> givenUp = new HashSet<>();
         statuses.stream()
                 .filter(GroupStatus::lastAttempt)
@@ -98,13 +102,13 @@ public record MessageHistoryExplainer(
         // Ignore the message's lease (its in-flight record) if the message never reached a consumer.
         Optional<Lease> lease =
                 known.flatMap(queue -> queue.lease(position.offset())).filter(Lease::wasDelivered);
-        List<String> unwanted = excludingFilters(group, position, message);
+        List<String> unwanted = filtersThatExcludeMessage(group, position, message);
         if (lease.isPresent() && !lease.get().isSkipped()) {
             Lease last = lease.get();
             boolean works = last.isInFlight(clock.millis());
             // A message in a dead-letter queue stays there when it fails, so it has no last attempt.
             boolean givenUp = !works
-                    && !last.isStale()
+                    && !last.isStaleAfterSeek()
                     && isLastAttempt.test(group, last.attempt())
                     && !ResourceNames.isDlqTopic(messages.sources().topics().nameOf(position.topicId()));
             return new GroupStatus(
@@ -151,7 +155,7 @@ public record MessageHistoryExplainer(
     }
 
     /** Returns the consumer group's filters if none matches the message; empty if one does or they are unknown. */
-    private List<String> excludingFilters(String group, QueuePosition position, ByteBuffer message) {
+    private List<String> filtersThatExcludeMessage(String group, QueuePosition position, ByteBuffer message) {
         Set<MessageFilter> filters =
                 new HashSet<>(filtersOf.apply(group, messages.sources().topics().nameOf(position.topicId())));
         progress.retainedFilters(group, position.topicId())

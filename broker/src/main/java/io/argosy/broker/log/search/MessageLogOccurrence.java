@@ -10,7 +10,7 @@ import java.util.Optional;
  * One occurrence of a message in a log entry. A message that was delayed or moved to a dead-letter queue occurs several
  * times.
  *
- * @param ordinal the index of the message within its entry
+ * @param ordinalInEntry the index of the message within its entry
  * @param timestampMillis the entry's time, by the leader's clock
  * @param topicId the destination topic
  * @param condition the condition that the message waits for; empty if it is enqueued immediately
@@ -20,7 +20,7 @@ import java.util.Optional;
 record MessageLogOccurrence(
         long logIndex,
         long term,
-        int ordinal,
+        int ordinalInEntry,
         long timestampMillis,
         int topicId,
         int queueId,
@@ -28,17 +28,25 @@ record MessageLogOccurrence(
         Optional<ConditionalEnqueue.Cause> cause,
         ByteBuffer bytes) {
 
-    long ticket() {
-        return PendingMessage.ticket(logIndex, ordinal);
+    long pendingMessageTicket() {
+        return PendingMessage.ticket(logIndex, ordinalInEntry);
     }
 
     /** Returns a copy without the message bytes, for callers that keep many occurrences in memory. */
     MessageLogOccurrence withoutBytes() {
         return new MessageLogOccurrence(
-                logIndex, term, ordinal, timestampMillis, topicId, queueId, condition, cause, ByteBuffer.allocate(0));
+                logIndex,
+                term,
+                ordinalInEntry,
+                timestampMillis,
+                topicId,
+                queueId,
+                condition,
+                cause,
+                ByteBuffer.allocate(0));
     }
 
     SearchPosition position() {
-        return new SearchPosition(logIndex, ordinal);
+        return new SearchPosition(logIndex, ordinalInEntry);
     }
 }

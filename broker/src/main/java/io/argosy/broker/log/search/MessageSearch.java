@@ -31,15 +31,15 @@ public final class MessageSearch {
     /** The maximum number of log bytes that a search reads for one page of results. */
     private static final long BYTES_MAX = 256L << 20;
 
-    private static final Duration TIME_MAX = Duration.ofSeconds(2);
+    private static final Duration SEARCH_DURATION_MAX = Duration.ofSeconds(2);
 
     /** The position before the first message ever stored. */
     static final SearchPosition LOG_START = SearchPosition.before(0);
 
     /** A search stops when one fifth of the caller's time is left, so that the response arrives in time. */
-    private static final int RESPONSE_TIME_DIVISOR = 5;
+    private static final int DEADLINE_MARGIN_DIVISOR = 5;
 
-    private static final Duration HISTORY_TIME_DEFAULT = Duration.ofSeconds(8);
+    private static final Duration HISTORY_SEARCH_TIMEOUT_DEFAULT = Duration.ofSeconds(8);
 
     /** The allowed skew of client clocks, for searches that use the creation time in a message ID. */
     private static final long CLOCK_SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
@@ -47,13 +47,17 @@ public final class MessageSearch {
     /**
      * One page of search results.
      *
-     * @param nextToken the token of the next page; empty after the last page
+     * @param nextPageToken the token of the next page; empty after the last page
      * @param readBytes the number of log bytes read
      * @param diskBytes the part of {@code readBytes} that was not in the broker's cache
-     * @param endToken the token of the log's end at the time of the search, from which a caller can poll for new messages
+     * @param logEndPageToken the token of the log's end at the time of the search, from which a caller can poll for new messages
      */
     public record Page(
-            List<MessageSearchHit> messages, String nextToken, long readBytes, long diskBytes, String endToken) {
+            List<MessageSearchHit> messages,
+            String nextPageToken,
+            long readBytes,
+            long diskBytes,
+            String logEndPageToken) {
         public Page {
             messages = List.copyOf(messages);
         }
@@ -68,8 +72,8 @@ public final class MessageSearch {
     private final MessageLog log;
     private final SearchSources sources;
     private final LongSupplier nanoClock;
-    private final EntryMessageExtractor messages;
-    private final TrimmedMessageSearch trimmed;
+    private final EntryMessageExtractor messageExtractor;
+    private final TrimmedMessageSearch trimmedMessageSearch;
     private final TopicMessagePager topicPages;
 
     public MessageSearch(
@@ -79,9 +83,9 @@ public final class MessageSearch {
         this.log = log;
         this.sources = sources;
         this.nanoClock = nanoClock;
-        this.messages = new EntryMessageExtractor(sources.topics);
+        this.messageExtractor = new EntryMessageExtractor(sources.topics);
         this.topicPages = new TopicMessagePager(sources.queues, sources.reader);
-        this.trimmed = new TrimmedMessageSearch(
+        this.trimmedMessageSearch = new TrimmedMessageSearch(
                 new TrimmedPendingSearch(sources.pendingTable), new SavedMessageSearch(sources.queues, topicPages));
     }
 
@@ -103,7 +107,7 @@ public final class MessageSearch {
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
         Page page = find(query, isAhead ? Optional.of(end) : next, end);
         SearchPosition after = isAhead && !query.newestFirst() ? next.get() : end;
-        return new Page(page.messages(), page.nextToken(), page.readBytes(), page.diskBytes(), after.toString());
+        return new Page(page.messages(), page.nextPageToken(), page.readBytes(), page.diskBytes(), after.toString());
     }
 
     private Page find(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
@@ -113,7 +117,7 @@ public final class MessageSearch {
         if (!query.key().isEmpty()) {
             return findByKey(query, next, end);
         }
-        long endNanos = nanoClock.getAsLong() + TIME_MAX.toNanos();
+        long endNanos = nanoClock.getAsLong() + SEARCH_DURATION_MAX.toNanos();
         return topicPages.readPage(
                 query,
                 sources.topics.topic(query.topicId()).map(TopicView::queueCount).orElse(0),
@@ -161,14 +165,14 @@ public final class MessageSearch {
         };
         boolean upwards = from.compareTo(to) <= 0;
         for (boolean inLog : List.of(!upwards, upwards)) {
-            SearchPosition begin = inLog ? later(from, border) : earlier(from, border);
-            SearchPosition end = inLog ? later(to, border) : earlier(to, border);
+            SearchPosition begin = inLog ? laterOf(from, border) : earlierOf(from, border);
+            SearchPosition end = inLog ? laterOf(to, border) : earlierOf(to, border);
             if (begin.equals(end) || (!inLog && first == 1)) {
                 continue; // Skip the state store: the log was never trimmed, so it has all messages.
             }
             Optional<SearchPosition> rest = inLog
-                    ? search.visitMessages(messages, matcher, begin, end, noting)
-                    : trimmed.visitMessages(matcher, begin, end, search::isLimitReached, noting);
+                    ? search.visitMessages(messageExtractor, matcher, begin, end, noting)
+                    : trimmedMessageSearch.visitMessages(matcher, begin, end, search::isLimitReached, noting);
             if (rest.isPresent() || enough[0]) {
                 return rest;
             }
@@ -176,11 +180,11 @@ public final class MessageSearch {
         return Optional.empty();
     }
 
-    private static SearchPosition later(SearchPosition one, SearchPosition other) {
+    private static SearchPosition laterOf(SearchPosition one, SearchPosition other) {
         return one.compareTo(other) >= 0 ? one : other;
     }
 
-    private static SearchPosition earlier(SearchPosition one, SearchPosition other) {
+    private static SearchPosition earlierOf(SearchPosition one, SearchPosition other) {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
@@ -203,8 +207,8 @@ public final class MessageSearch {
         SearchPosition low = since == first ? LOG_START : SearchPosition.before(since);
         SearchPosition high = query.toMillis() == Long.MAX_VALUE
                 ? end
-                : earlier(end, SearchPosition.before(indexAtTime(query.toMillis())));
-        SearchPosition from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
+                : earlierOf(end, SearchPosition.before(indexAtTime(query.toMillis())));
+        SearchPosition from = query.newestFirst() ? earlierOf(next.orElse(high), high) : laterOf(next.orElse(low), low);
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
         SearchMatcher matcher = SearchMatcher.forKey(query.topicIds(), query.key());
@@ -231,7 +235,7 @@ public final class MessageSearch {
     private Optional<MessageSearchHit> toHit(MessageLogOccurrence occurrence) {
         if (occurrence.condition().isPresent()) {
             return sources.pendingTable
-                    .find(occurrence.ticket())
+                    .find(occurrence.pendingMessageTicket())
                     .filter(PendingMessage::isPending)
                     .map(waits -> newHit(
                             occurrence,
@@ -241,7 +245,7 @@ public final class MessageSearch {
                                     : OptionalLong.empty()));
         }
         OptionalLong offset = sources.queues.offsetOf(
-                occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
+                occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinalInEntry());
         return offset.isPresent() ? Optional.of(newHit(occurrence, offset, OptionalLong.empty())) : Optional.empty();
     }
 
@@ -260,14 +264,16 @@ public final class MessageSearch {
 
     /** Creates a log scanner with the limits on time and bytes read that apply to one page of results. */
     private IndexedLogScanner newScanner() {
-        return newScanner(TIME_MAX.toNanos(), BYTES_MAX);
+        return newScanner(SEARCH_DURATION_MAX.toNanos(), BYTES_MAX);
     }
 
     /** Creates a scanner that may run until just before the caller's deadline, as a history cannot be paged. */
     IndexedLogScanner newDeadlineScanner() {
         Deadline deadline = Context.current().getDeadline();
-        long nanos = deadline == null ? HISTORY_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-        return newScanner(deadline == null ? nanos : nanos - nanos / RESPONSE_TIME_DIVISOR, Long.MAX_VALUE);
+        long nanos = deadline == null
+                ? HISTORY_SEARCH_TIMEOUT_DEFAULT.toNanos()
+                : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+        return newScanner(deadline == null ? nanos : nanos - nanos / DEADLINE_MARGIN_DIVISOR, Long.MAX_VALUE);
     }
 
     private IndexedLogScanner newScanner(long nanos, long bytesMax) {

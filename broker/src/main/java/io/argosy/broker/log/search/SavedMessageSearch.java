@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
 
     /** The next messages to search in one queue. */
-    private record Head(SavedQueue queue, ConsecutiveMessageRange range) {
+    private record QueueHead(SavedQueue queue, ConsecutiveMessageRange range) {
         SearchPosition firstPosition() {
             return new SearchPosition(range.logIndex(), range.firstOrdinal());
         }
@@ -38,16 +38,16 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
             Predicate<MessageLogOccurrence> visitor) {
         boolean upwards = from.compareTo(to) <= 0;
         Comparator<SearchPosition> order = upwards ? Comparator.naturalOrder() : Comparator.reverseOrder();
-        PriorityQueue<Head> heads = new PriorityQueue<>(Comparator.comparing(Head::firstPosition, order));
-        for (SavedQueue queue : queues.saved().queues()) {
+        PriorityQueue<QueueHead> heads = new PriorityQueue<>(Comparator.comparing(QueueHead::firstPosition, order));
+        for (SavedQueue queue : queues.savedMessages().queues()) {
             if (matcher.mayBeInTopic(queue.topicId())) {
                 long offset = queues.firstOffsetFromLogIndex(
                         queue.topicId(), queue.queueId(), from.logIndex() + (upwards ? 0 : 1));
-                head(queue, offset, upwards).ifPresent(heads::add);
+                queueHeadAt(queue, offset, upwards).ifPresent(heads::add);
             }
         }
         while (!heads.isEmpty()) {
-            Head head = heads.remove();
+            QueueHead head = heads.remove();
             SavedQueue queue = head.queue;
             List<StoredMessage> messages = reader.read(queue.topicId(), queue.queueId(), head.range, !upwards);
             for (StoredMessage message : messages) {
@@ -61,7 +61,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                     return Optional.empty();
                 }
             }
-            head(queue, TopicMessagePager.nextOffset(head.range, messages, !upwards), upwards)
+            queueHeadAt(queue, TopicMessagePager.nextOffset(head.range, messages, !upwards), upwards)
                     .ifPresent(heads::add);
             if (!heads.isEmpty() && !messages.isEmpty() && over.getAsBoolean()) {
                 SearchPosition last = position(messages.get(messages.size() - 1));
@@ -74,12 +74,12 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
     }
 
     /** Returns the saved messages from the offset on, or those just before it. */
-    private Optional<Head> head(SavedQueue queue, long offset, boolean upwards) {
+    private Optional<QueueHead> queueHeadAt(SavedQueue queue, long offset, boolean upwards) {
         Optional<ConsecutiveMessageRange> run = upwards
                 ? queues.locate(queue.topicId(), queue.queueId(), offset, Integer.MAX_VALUE, 1).stream()
                         .findFirst()
                 : queues.rangeBefore(queue.topicId(), queue.queueId(), Math.min(offset, queue.endOffset()));
-        return run.filter(found -> queue.contains(found.baseOffset())).map(found -> new Head(queue, found));
+        return run.filter(found -> queue.contains(found.baseOffset())).map(found -> new QueueHead(queue, found));
     }
 
     private static SearchPosition position(StoredMessage message) {

@@ -34,7 +34,7 @@ final class SearchIndexFiles implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SearchIndexFiles.class);
 
     private static final int MAGIC = 0x41525132;
-    private static final int MAGIC_KEYS_BY_TOPIC = 0x41525131;
+    private static final int LEGACY_FORMAT_MAGIC = 0x41525131;
     private static final int HEADER_BYTES = 60;
     private static final int HEADER_CRC_OFFSET = 56;
 
@@ -64,7 +64,7 @@ final class SearchIndexFiles implements AutoCloseable {
     private final Path directory;
     private final Map<Long, OpenFile> files = new HashMap<>();
     private final NavigableMap<Long, IndexedLogRange> ranges = new ConcurrentSkipListMap<>();
-    private volatile long removalCount;
+    private volatile long bloomFilterRemovalCount;
     private long newestFileNumber;
     /** Avoids appending the next Bloom filter to a file whose end may be corrupt. */
     private boolean needsNewFile = true;
@@ -107,7 +107,7 @@ final class SearchIndexFiles implements AutoCloseable {
         Optional<IndexedLogRange> part = readHeader(file, number, at);
         while (part.isPresent()) {
             register(file, part.get());
-            IndexedLogRange.FilterLocation location = part.get().location();
+            IndexedLogRange.BloomFilterLocation location = part.get().location();
             at = location.position() + location.filterBytes() + location.commitTimesBytes();
             part = readHeader(file, number, at);
         }
@@ -117,7 +117,7 @@ final class SearchIndexFiles implements AutoCloseable {
     private static Optional<IndexedLogRange> readHeader(OpenFile file, long number, long at) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES);
         if (!readFully(file.channel, head, at)
-                || (head.getInt(0) != MAGIC && head.getInt(0) != MAGIC_KEYS_BY_TOPIC)
+                || (head.getInt(0) != MAGIC && head.getInt(0) != LEGACY_FORMAT_MAGIC)
                 || head.getInt(HEADER_CRC_OFFSET) != crc(head.slice(0, HEADER_CRC_OFFSET))) {
             return Optional.empty();
         }
@@ -127,13 +127,13 @@ final class SearchIndexFiles implements AutoCloseable {
                 head.getLong(20),
                 head.getLong(28),
                 head.getLong(36),
-                new IndexedLogRange.FilterLocation(
+                new IndexedLogRange.BloomFilterLocation(
                         number,
                         at + HEADER_BYTES,
                         head.getInt(44),
                         head.getInt(48),
                         head.getInt(52),
-                        head.getInt(0) == MAGIC_KEYS_BY_TOPIC)));
+                        head.getInt(0) == LEGACY_FORMAT_MAGIC)));
     }
 
     private void register(OpenFile file, IndexedLogRange part) {
@@ -143,8 +143,8 @@ final class SearchIndexFiles implements AutoCloseable {
     }
 
     /** Returns a counter that changes whenever Bloom filters are removed from the index. */
-    long removalCount() {
-        return removalCount;
+    long bloomFilterRemovalCount() {
+        return bloomFilterRemovalCount;
     }
 
     /** Returns the log ranges that have a Bloom filter, keyed by their first log index. */
@@ -167,7 +167,7 @@ final class SearchIndexFiles implements AutoCloseable {
                 .put(commitTimes.duplicate())
                 .flip();
         long at = file.channel.size();
-        IndexedLogRange.FilterLocation location = new IndexedLogRange.FilterLocation(
+        IndexedLogRange.BloomFilterLocation location = new IndexedLogRange.BloomFilterLocation(
                 newestFileNumber, at + HEADER_BYTES, filter.remaining(), commitTimes.remaining(), crc(data), false);
         ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES)
                 .putInt(MAGIC)
@@ -195,21 +195,21 @@ final class SearchIndexFiles implements AutoCloseable {
     }
 
     /** If the filter or its commit times are corrupt, removes the range from the index and returns empty. */
-    synchronized Optional<FilterData> readFilter(IndexedLogRange part) {
-        IndexedLogRange.FilterLocation location = part.location();
+    synchronized Optional<BloomFilterData> readBloomFilter(IndexedLogRange part) {
+        IndexedLogRange.BloomFilterLocation location = part.location();
         ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.commitTimesBytes());
         if (!isIntact(location, data)) {
             ranges.remove(part.fromIndex(), part);
-            removalCount++;
+            bloomFilterRemovalCount++;
             return Optional.empty();
         }
-        return Optional.of(new FilterData(
+        return Optional.of(new BloomFilterData(
                 data.slice(0, location.filterBytes()),
                 data.slice(location.filterBytes(), location.commitTimesBytes()),
-                location.keysByTopic()));
+                location.keyHashesIncludeTopic()));
     }
 
-    private boolean isIntact(IndexedLogRange.FilterLocation location, ByteBuffer data) {
+    private boolean isIntact(IndexedLogRange.BloomFilterLocation location, ByteBuffer data) {
         OpenFile file = files.get(location.fileNumber());
         try {
             return file != null && readFully(file.channel, data, location.position()) && crc(data) == location.crc();
@@ -221,7 +221,7 @@ final class SearchIndexFiles implements AutoCloseable {
     }
 
     /** The Bloom filter and commit times stored for one log range. */
-    record FilterData(ByteBuffer filter, ByteBuffer commitTimes, boolean keysByTopic) {
+    record BloomFilterData(ByteBuffer filter, ByteBuffer commitTimes, boolean keyHashesIncludeTopic) {
 
         boolean mightContainAny(Collection<Long> hashes) {
             return hashes.stream().anyMatch(mark -> BloomFilter.mightContain(filter, mark));
@@ -231,7 +231,7 @@ final class SearchIndexFiles implements AutoCloseable {
     /** Deletes the Bloom filters of the log ranges that end before the log's new first index. */
     synchronized void trim(long firstIndex) throws IOException {
         ranges.headMap(firstIndex, false).values().removeIf(part -> part.toIndex() < firstIndex);
-        removalCount++;
+        bloomFilterRemovalCount++;
         for (Map.Entry<Long, OpenFile> file : Map.copyOf(files).entrySet()) {
             if (file.getKey() != newestFileNumber && file.getValue().lastIndex < firstIndex) {
                 files.remove(file.getKey());

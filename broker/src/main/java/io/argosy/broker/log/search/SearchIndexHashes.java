@@ -26,27 +26,27 @@ import java.util.function.LongConsumer;
 final class SearchIndexHashes {
 
     /** The low bits dropped from a queue offset, so that 256 consecutive offsets share one hash. */
-    private static final int BLOCK_BITS = 8;
+    private static final int OFFSET_BLOCK_SIZE_BITS = 8;
 
     /**
      * A log entry that delivers or acknowledges a range of offsets is indexed under one hash per 256 offsets. If the
      * range needs more hashes than this, the entry is indexed under a single hash for the whole queue instead.
      */
-    private static final int BLOCKS_MAX = 64;
+    private static final int HASHED_OFFSET_BLOCKS_MAX = 64;
 
     // A separate seed for each kind of hash.
-    private static final long ID_SEED = 0x6d1f4c2ab5e80397L;
-    private static final long BATCH_SEED = 0x27b1c8f06e9d3a54L;
-    private static final long KEY_SEED = 0x59a3e7d10c48b62fL;
+    private static final long MESSAGE_ID_HASH_SEED = 0x6d1f4c2ab5e80397L;
+    private static final long BATCH_HASH_SEED = 0x27b1c8f06e9d3a54L;
+    private static final long MESSAGE_KEY_HASH_SEED = 0x59a3e7d10c48b62fL;
     private static final long PENDING_MESSAGE_TICKET_SEED = 0x13c6f9280be57d4aL;
-    private static final long POSITION_SEED = 0x7e02d85b9f164ca3L;
-    private static final long QUEUE_SEED = 0x4b95a07e36d2c18fL;
+    private static final long QUEUE_POSITION_HASH_SEED = 0x7e02d85b9f164ca3L;
+    private static final long QUEUE_HASH_SEED = 0x4b95a07e36d2c18fL;
 
     private SearchIndexHashes() {}
 
     /** Returns the hashes to look up: a message is indexed by its ID if sent alone, and otherwise by its batch. */
     static Set<Long> ofId(String messageId) {
-        long alone = BytesHash.hash(messageId, ID_SEED);
+        long alone = BytesHash.hash(messageId, MESSAGE_ID_HASH_SEED);
         if (messageId.length() != MessageIdFormatter.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
             return Set.of(alone);
         }
@@ -58,21 +58,21 @@ final class SearchIndexHashes {
     }
 
     private static long ofBatch(long producer, int idSeconds) {
-        return BytesHash.mix(BytesHash.mix(BATCH_SEED ^ producer) ^ idSeconds);
+        return BytesHash.mix(BytesHash.mix(BATCH_HASH_SEED ^ producer) ^ idSeconds);
     }
 
     /** Omits the topic, or a search of 1,000 topics would test 1,000 hashes and always get a false positive. */
     static long ofKey(String key) {
-        return BytesHash.hash(key, KEY_SEED);
+        return BytesHash.hash(key, MESSAGE_KEY_HASH_SEED);
     }
 
     /** Returns the hash of a message key as computed by the old index format, which included the topic. */
     static long ofKeyInTopic(int topicId, String key) {
-        return BytesHash.hash(key, KEY_SEED ^ topicId);
+        return BytesHash.hash(key, MESSAGE_KEY_HASH_SEED ^ topicId);
     }
 
     private static long ofKey(ByteBuffer bytes, int position, int length) {
-        return BytesHash.hash(bytes, position, length, KEY_SEED);
+        return BytesHash.hash(bytes, position, length, MESSAGE_KEY_HASH_SEED);
     }
 
     static long ofPendingMessageTicket(long ticket) {
@@ -81,12 +81,13 @@ final class SearchIndexHashes {
 
     /** Returns the hash for consumption events at the queue offset, in any consumer group. */
     static long ofPosition(int topicId, int queueId, long offset) {
-        return BytesHash.mix(ofQueue(topicId, queueId) ^ POSITION_SEED ^ (offset >>> BLOCK_BITS));
+        return BytesHash.mix(
+                ofQueue(topicId, queueId) ^ QUEUE_POSITION_HASH_SEED ^ (offset >>> OFFSET_BLOCK_SIZE_BITS));
     }
 
     /** Returns the hash for events that affect a whole queue, such as an offset reset. */
     static long ofQueue(int topicId, int queueId) {
-        return BytesHash.mix(QUEUE_SEED ^ ((long) topicId << 32 | queueId));
+        return BytesHash.mix(QUEUE_HASH_SEED ^ ((long) topicId << 32 | queueId));
     }
 
     /** Passes all hashes under which the log entry is indexed to {@code hashes}, possibly with duplicates. */
@@ -110,9 +111,9 @@ final class SearchIndexHashes {
         int position = batch.messagesPosition();
         for (int ordinal = 0; ordinal < batch.count(); ordinal++) {
             int length = batch.messageLength(ordinal);
-            long id = SystemPropertyReader.messageIdOf(bytes, position, length);
+            long id = SystemPropertyReader.packedMessageIdRangeOf(bytes, position, length);
             if (id != SystemPropertyReader.ABSENT) {
-                hashes.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID_SEED));
+                hashes.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, MESSAGE_ID_HASH_SEED));
             }
             SystemPropertyReader.visitKeys(bytes, position, length, (in, at, size) -> {
                 hashes.accept(ofKey(in, at, size));
@@ -129,7 +130,7 @@ final class SearchIndexHashes {
         }
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
-            SystemPropertyReader.visitKeysIn(
+            SystemPropertyReader.visitKeysInSystemProperties(
                     batch.bytes(),
                     cursor.systemPropertiesPosition(),
                     cursor.systemPropertiesLength(),
@@ -142,11 +143,11 @@ final class SearchIndexHashes {
 
     private static void forEachHash(MessageEntry messages, LongConsumer hashes) {
         messages.visit(batch -> forEachHash(batch, hashes), batch -> forEachHash(batch, hashes));
-        messages.storedCause().ifPresent(cause -> {
+        messages.enqueueCauseUnlessCompact().ifPresent(cause -> {
             if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
                 atomic.ackedMessages().forEach(settled -> forEachHash(settled, hashes));
             }
-            cause.movedMessage().ifPresent(settled -> forEachHash(settled, hashes));
+            cause.deadLetteredOrRedrivenMessage().ifPresent(settled -> forEachHash(settled, hashes));
         });
     }
 
@@ -168,14 +169,14 @@ final class SearchIndexHashes {
     }
 
     private static void forEachHash(int topicId, int queueId, long first, int count, LongConsumer hashes) {
-        long firstBlock = first >>> BLOCK_BITS;
-        long lastBlock = (first + count - 1) >>> BLOCK_BITS;
-        if (lastBlock - firstBlock >= BLOCKS_MAX) {
+        long firstBlock = first >>> OFFSET_BLOCK_SIZE_BITS;
+        long lastBlock = (first + count - 1) >>> OFFSET_BLOCK_SIZE_BITS;
+        if (lastBlock - firstBlock >= HASHED_OFFSET_BLOCKS_MAX) {
             hashes.accept(ofQueue(topicId, queueId));
             return;
         }
         for (long block = firstBlock; block <= lastBlock; block++) {
-            hashes.accept(ofPosition(topicId, queueId, block << BLOCK_BITS));
+            hashes.accept(ofPosition(topicId, queueId, block << OFFSET_BLOCK_SIZE_BITS));
         }
     }
 }

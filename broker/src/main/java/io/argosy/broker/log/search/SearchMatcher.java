@@ -14,7 +14,7 @@ import java.util.function.IntConsumer;
 interface SearchMatcher {
 
     /** Returns whether a log range may contain a match, according to its Bloom filter. */
-    boolean mightMatch(SearchIndexFiles.FilterData part);
+    boolean mightMatch(SearchIndexFiles.BloomFilterData part);
 
     default boolean mayBeInTopic(int topicId) {
         return true;
@@ -32,13 +32,13 @@ interface SearchMatcher {
         Set<Long> marks = SearchIndexHashes.ofId(id);
         return new SearchMatcher() {
             @Override
-            public boolean mightMatch(SearchIndexFiles.FilterData part) {
+            public boolean mightMatch(SearchIndexFiles.BloomFilterData part) {
                 return part.mightContainAny(marks);
             }
 
             @Override
             public boolean matches(ByteBuffer bytes, int position, int length, int topicId) {
-                long found = SystemPropertyReader.messageIdOf(bytes, position, length);
+                long found = SystemPropertyReader.packedMessageIdRangeOf(bytes, position, length);
                 return found != SystemPropertyReader.ABSENT
                         && bytesEqual(bytes, (int) (found >> 32), (int) found, text);
             }
@@ -65,8 +65,8 @@ interface SearchMatcher {
                 .toList();
         return new SearchMatcher() {
             @Override
-            public boolean mightMatch(SearchIndexFiles.FilterData part) {
-                return part.mightContainAny(part.keysByTopic() ? olderMarks : mark);
+            public boolean mightMatch(SearchIndexFiles.BloomFilterData part) {
+                return part.mightContainAny(part.keyHashesIncludeTopic() ? olderMarks : mark);
             }
 
             @Override
@@ -94,7 +94,7 @@ interface SearchMatcher {
                 CompactBatchCursor cursor = batch.cursor();
                 while (cursor.next()) {
                     int ordinal = cursor.ordinal();
-                    SystemPropertyReader.visitKeysIn(
+                    SystemPropertyReader.visitKeysInSystemProperties(
                             batch.bytes(),
                             cursor.systemPropertiesPosition(),
                             cursor.systemPropertiesLength(),

@@ -6,7 +6,7 @@ import java.util.Optional;
  * A position in a search of the log: a message, or the boundary before or after a log entry. Its text form is the log
  * index and the message's position within that entry, such as {@code 123:4}.
  */
-record SearchPosition(long logIndex, int ordinal) implements Comparable<SearchPosition> {
+record SearchPosition(long logIndex, int ordinalInEntry) implements Comparable<SearchPosition> {
 
     private static final int END_ORDINAL = 1 << 16;
 
@@ -30,12 +30,12 @@ record SearchPosition(long logIndex, int ordinal) implements Comparable<SearchPo
     @Override
     public int compareTo(SearchPosition other) {
         return logIndex == other.logIndex
-                ? Integer.compare(ordinal, other.ordinal)
+                ? Integer.compare(ordinalInEntry, other.ordinalInEntry)
                 : Long.compare(logIndex, other.logIndex);
     }
 
     @Override
     public String toString() {
-        return logIndex + ":" + ordinal;
+        return logIndex + ":" + ordinalInEntry;
     }
 }

@@ -48,7 +48,8 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         Comparator<QueueHead> order = Comparator.comparing(QueueHead::firstPosition);
         PriorityQueue<QueueHead> heads = new PriorityQueue<>(query.newestFirst() ? order.reversed() : order);
         for (int queueId = 0; queueId < queueCount; queueId++) {
-            head(query, queueId, startOffset(query, queueId, next, end), end).ifPresent(heads::add);
+            queueHeadInQueryOrder(query, queueId, startOffset(query, queueId, next, end), end)
+                    .ifPresent(heads::add);
         }
         long bytes = 0;
         Optional<SearchPosition> rest = Optional.empty();
@@ -62,7 +63,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                     page.add(toHit(message, query.topicId(), head.queueId), position(message));
                 }
             }
-            head(query, head.queueId, nextOffset(head.range, messages, query.newestFirst()), end)
+            queueHeadInQueryOrder(query, head.queueId, nextOffset(head.range, messages, query.newestFirst()), end)
                     .ifPresent(heads::add);
             if (over.test(bytes)) {
                 rest = Optional.ofNullable(heads.peek())
@@ -94,7 +95,8 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     private static SearchPosition positionBefore(QueueHead head, boolean newestFirst) {
         SearchPosition first = head.firstPosition();
         return new SearchPosition(
-                first.logIndex(), newestFirst ? first.ordinal() + head.range.count() : first.ordinal() - 1);
+                first.logIndex(),
+                newestFirst ? first.ordinalInEntry() + head.range.count() : first.ordinalInEntry() - 1);
     }
 
     /** Shortens a range of consecutive messages to as many as one page of results may need. */
@@ -147,11 +149,11 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         }
         SearchPosition at = next.orElse(end);
         long offset = queues.firstOffsetFromLogIndex(topicId, queueId, at.logIndex());
-        for (Optional<QueueHead> head = headFrom(query, queueId, offset);
+        for (Optional<QueueHead> head = queueHeadStartingAt(query, queueId, offset);
                 head.isPresent() && head.get().range.logIndex() == at.logIndex();
-                head = headFrom(query, queueId, offset)) {
+                head = queueHeadStartingAt(query, queueId, offset)) {
             ConsecutiveMessageRange range = head.get().range;
-            int shown = at.ordinal() - range.firstOrdinal() + (query.newestFirst() ? 0 : 1);
+            int shown = at.ordinalInEntry() - range.firstOrdinal() + (query.newestFirst() ? 0 : 1);
             if (shown < range.count()) {
                 return range.baseOffset() + Math.max(0, shown);
             }
@@ -160,19 +162,20 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return offset;
     }
 
-    private Optional<QueueHead> headFrom(MessageSearchQuery query, int queueId, long offset) {
+    private Optional<QueueHead> queueHeadStartingAt(MessageSearchQuery query, int queueId, long offset) {
         return queues.locate(query.topicId(), queueId, offset, Integer.MAX_VALUE, 1).stream()
                 .findFirst()
                 .map(range -> new QueueHead(queueId, range));
     }
 
     /** Returns the messages from the offset on (before it, if newest first); empty if outside the time range. */
-    private Optional<QueueHead> head(MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
+    private Optional<QueueHead> queueHeadInQueryOrder(
+            MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
         return query.newestFirst()
                 ? queues.rangeBefore(query.topicId(), queueId, offset)
                         .filter(range -> range.timestampMillis() >= query.fromMillis())
                         .map(range -> new QueueHead(queueId, range))
-                : headFrom(query, queueId, offset)
+                : queueHeadStartingAt(query, queueId, offset)
                         .filter(head -> head.range.timestampMillis() < query.toMillis()
                                 && head.firstPosition().compareTo(end) < 0);
     }

@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Searches the messages that survived the trim of their log entries: pending and saved ones, merged in log order. */
-record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch saved) {
+record TrimmedMessageSearch(TrimmedPendingSearch pendingMessageSearch, SavedMessageSearch savedMessageSearch) {
 
     /**
      * Visits the matching messages between two log positions, in either direction.
@@ -26,7 +26,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
 
             /** Visits the pending messages before the position, and returns whether the search continues. */
             boolean visitPendingBefore(SearchPosition position) {
-                resumePosition = pending.visitMessages(matcher, searchedUpTo, position, over, this::visit);
+                resumePosition = pendingMessageSearch.visitMessages(matcher, searchedUpTo, position, over, this::visit);
                 searchedUpTo = position;
                 return !stopped && resumePosition.isEmpty();
             }
@@ -36,7 +36,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
                 return !stopped;
             }
         };
-        Optional<SearchPosition> savedRest = saved.visitMessages(
+        Optional<SearchPosition> savedRest = savedMessageSearch.visitMessages(
                 matcher,
                 from,
                 to,

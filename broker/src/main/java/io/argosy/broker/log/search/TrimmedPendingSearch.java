@@ -39,7 +39,10 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
         long[] last = {-1};
         boolean[] isLeft = {false};
         pendingTable.scanMessageRows(
-                ticketAfter(upwards ? from : to), ticketFrom(upwards ? to : from), !upwards, message -> {
+                firstMessageTicketAfter(upwards ? from : to),
+                firstMessageTicketAtOrAfter(upwards ? to : from),
+                !upwards,
+                message -> {
                     if (last[0] >= 0 && over.getAsBoolean()) {
                         isLeft[0] = true;
                         return false;
@@ -54,13 +57,14 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
     }
 
     /** Returns the lowest possible ticket after the log position. Tickets increase with the position. */
-    private static long ticketAfter(SearchPosition position) {
-        return PendingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
+    private static long firstMessageTicketAfter(SearchPosition position) {
+        return PendingMessage.ticket(position.logIndex(), 0)
+                + Math.min(position.ordinalInEntry() + 1, 1 << ORDINAL_BITS);
     }
 
     /** Returns the lowest possible ticket at or after the log position. */
-    private static long ticketFrom(SearchPosition position) {
-        return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
+    private static long firstMessageTicketAtOrAfter(SearchPosition position) {
+        return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinalInEntry(), 0);
     }
 
     private static SearchPosition position(long ticket) {
@@ -73,7 +77,7 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
         return new MessageLogOccurrence(
                 position.logIndex(),
                 0,
-                position.ordinal(),
+                position.ordinalInEntry(),
                 half ? message.dueMillis() : bornMillis(message.bytes()),
                 message.topicId(),
                 message.queueId(),

@@ -105,7 +105,7 @@ final class AdminAuthInterceptors {
 
         UserAuthInterceptor(ClientAuthorizer authorizer) {
             this.authorizer = authorizer;
-            this.auditor = authorizer.missing().auditor();
+            this.auditor = authorizer.missingPermissionTracker().auditor();
             this.failedLogins = auditor.failedLogins();
         }
 
@@ -144,7 +144,7 @@ final class AdminAuthInterceptors {
         private AuthenticationResult identify(AccessTable table, ClientHeaders told, String host) {
             // Verify the secret before counting failed logins, so that a correct secret is always accepted. Otherwise
             // anyone could lock a user out by failing to log in.
-            AuthenticationResult identity = table.identifyOperator(told);
+            AuthenticationResult identity = table.identifyAdminCaller(told);
             String user = AccessTable.accessKey(told.authorization());
             if (identity.isAuthenticated()) {
                 failedLogins.onSuccess(host, user);

@@ -37,7 +37,7 @@ final class AdminCall<A> {
     private final AdminDependencies dependencies;
     private final MethodDescriptor<?, A> method;
     private final StreamObserver<A> responses;
-    private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atReplica;
+    private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> replicaForwarder;
     private final AdminCaller caller = AdminCaller.current();
 
     <Q> AdminCall(
@@ -49,7 +49,7 @@ final class AdminCall<A> {
         this.dependencies = dependencies;
         this.method = method;
         this.responses = responses;
-        this.atReplica = (replica, timeout) -> peerClient.forward(replica, caller, method, request, timeout);
+        this.replicaForwarder = (replica, timeout) -> peerClient.forward(replica, caller, method, request, timeout);
     }
 
     StreamObserver<A> responses() {
@@ -130,13 +130,13 @@ final class AdminCall<A> {
     }
 
     /** Returns whether all replicas support undoing destructive changes, such as the deletion of a topic. */
-    boolean supportsUndo() {
+    boolean allReplicasSupportUndo() {
         return dependencies.state().features().isOn(Feature.UNDELETE);
     }
 
     /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
     long restorableUntil(boolean permanently, long nowMillis) {
-        return permanently || !supportsUndo() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
+        return permanently || !allReplicasSupportUndo() ? 0 : nowMillis + UndoWindow.UNDELETE_PERIOD.toMillis();
     }
 
     /** Runs the action here, or forwards the request if it is addressed to another replica. */
@@ -169,7 +169,7 @@ final class AdminCall<A> {
         long timeoutNanos = Optional.ofNullable(Context.current().getDeadline())
                 .map(deadline -> deadline.timeRemaining(TimeUnit.NANOSECONDS) / 4 * 3)
                 .orElse(PeerAdminClient.TIMEOUT.toNanos());
-        var unused = atReplica
+        var unused = replicaForwarder
                 .apply(target, Duration.ofNanos(timeoutNanos))
                 .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
                 .whenComplete((response, failure) -> {
@@ -219,7 +219,7 @@ final class AdminCall<A> {
             otherwise.accept(AdminResponses.noLeader(dependencies.groupName()));
             return;
         }
-        var unused = atReplica.apply(leader.get(), timeout).whenComplete((response, failure) -> {
+        var unused = replicaForwarder.apply(leader.get(), timeout).whenComplete((response, failure) -> {
             if (failure == null) {
                 respond(response);
             } else {

@@ -66,7 +66,7 @@ record AdminCaller(
         String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;
-        AccessPermission wanted = AccessPermission.to(action, resource, owner);
+        AccessPermission wanted = AccessPermission.forAction(action, resource, owner);
         return !isUser() || permissions.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
     }
 

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * The broker components that admin commands read and modify.
  *
  * @param replicaStatusContributor adds information from other components to a {@code DescribeReplica} response
- * @param stops the stop reasons that other replicas reported
+ * @param stopReasonExchange the stop reasons that other replicas reported
  * @param transactionChecks the number of status checks sent for each open transaction
  * @param messages searches the messages stored on this replica
  * @param cluster the cluster secret, which decrypts the users' secrets
@@ -40,7 +40,7 @@ public record AdminDependencies(
         ReplicatedState state,
         LeaderWiring leader,
         Consumer<DescribeReplicaResponse.Builder> replicaStatusContributor,
-        ReplicaStopReasonExchange stops,
+        ReplicaStopReasonExchange stopReasonExchange,
         TransactionCheckProgress transactionChecks,
         MessageLookup messages,
         ClientAuthorizer authorizer,

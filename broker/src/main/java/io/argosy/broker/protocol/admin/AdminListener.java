@@ -41,7 +41,7 @@ public final class AdminListener implements AutoCloseable {
     private final Server server;
     private final BlockingRpcExecutor adminExecutor;
     private final BlockingRpcExecutor userExecutor;
-    private final ServerServiceDefinition userService;
+    private final ServerServiceDefinition adminServiceForClientPort;
     private final PeerAdminClient leaderAdmin;
     private final FeatureLevelHandler features;
 
@@ -62,10 +62,13 @@ public final class AdminListener implements AutoCloseable {
             throws IOException {
         leaderAdmin = new PeerAdminClient(replicas, prover);
         features = new FeatureLevelHandler(dependencies.leader().featureLevelComponents(), leaderAdmin);
-        dependencies.stops().setBroadcaster(report -> broadcastStopReason(dependencies.node(), leaderAdmin, report));
+        dependencies
+                .stopReasonExchange()
+                .setBroadcaster(report -> broadcastStopReason(dependencies.node(), leaderAdmin, report));
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, REQUEST_BYTES_MAX);
-        authenticator.secureListener(builder);
-        authenticator.onRejection(dependencies.authorizer().missing().auditor()::recordSecretFailure);
+        authenticator.enableTlsAndAuthentication(builder);
+        authenticator.setPeerRejectionListener(
+                dependencies.authorizer().missingPermissionTracker().auditor()::recordClusterSecretAuthFailure);
         adminExecutor = new BlockingRpcExecutor("admin", THREADS, QUEUED_CALLS_MAX);
         AuditRecorder changes = new AuditRecorder(dependencies, leaderAdmin, clock);
         AuditEventFormatter formatter =
@@ -81,7 +84,7 @@ public final class AdminListener implements AutoCloseable {
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
         userExecutor = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
-        userService = ServerInterceptors.intercept(
+        adminServiceForClientPort = ServerInterceptors.intercept(
                 service,
                 new AuditInterceptor(changes, rpcTable, formatter, userExecutor, nanoClock),
                 new NameRedactor(dependencies.topics()),
@@ -91,8 +94,8 @@ public final class AdminListener implements AutoCloseable {
     }
 
     /** Returns the admin service for the client port, where requests must be signed by an authorized user. */
-    public ServerServiceDefinition userService() {
-        return userService;
+    public ServerServiceDefinition adminServiceForClientPort() {
+        return adminServiceForClientPort;
     }
 
     /** Asks another replica which feature level it supports. */

@@ -102,8 +102,9 @@ public final class AdminResponses {
     }
 
     static TopicInfo toProto(TopicView topic, long nowMillis) {
-        RetentionGracePeriod old =
-                nowMillis < topic.oldRetention().untilMillis() ? topic.oldRetention() : RetentionGracePeriod.NONE;
+        RetentionGracePeriod old = nowMillis < topic.retentionGracePeriod().untilMillis()
+                ? topic.retentionGracePeriod()
+                : RetentionGracePeriod.NONE;
         return TopicInfo.newBuilder()
                 .setName(topic.name())
                 .setTopicId(topic.topicId())

@@ -113,14 +113,15 @@ final class AdminRpcTable {
 
         UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
         // The leader serves this list, because a follower may not have applied the latest deletion yet.
-        addUnauditedRpc(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), leaderOnlyHandler(deleted::list));
+        addUnauditedRpc(
+                AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), leaderOnlyHandler(deleted::listDeleted));
         addRpc(
                 AdminGrpc.getUndeleteTopicMethod(),
                 undeleteAccess(Resource.TOPIC, Action.PUBLISH),
                 AuditRule.ofTopic("undelete topic", UndeleteRequest::getDryRun),
                 leaderOnlyHandler(
                         Feature.UNDELETE,
-                        withQuotaCheck(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
+                        withQuotaCheck(Resource.TOPIC, AdminRpcTable::undeleteTargetName, deleted::undeleteTopic)));
         addRpc(
                 AdminGrpc.getUndeleteGroupMethod(),
                 // Restoring a deleted consumer group requires the subscribe permission. The restore exposes the error
@@ -129,7 +130,7 @@ final class AdminRpcTable {
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 leaderOnlyHandler(
                         Feature.UNDELETE,
-                        withQuotaCheck(Resource.GROUP, AdminRpcTable::restoredName, deleted::undeleteGroup)));
+                        withQuotaCheck(Resource.GROUP, AdminRpcTable::undeleteTargetName, deleted::undeleteGroup)));
         addRpc(
                 AdminGrpc.getPurgeTopicMethod(),
                 topicAccess(Action.MANAGE, PurgeTopicRequest::getName),
@@ -245,15 +246,15 @@ final class AdminRpcTable {
         addUnauditedRpc(AdminGrpc.getCountTimersMethod(), describeClusterAccess(), timers::count);
         addRpc(
                 AdminGrpc.getRecallTimerMethod(),
-                RequiredAccess.permissions(request -> permissionsOfHandle(request.getRecallHandle())),
+                RequiredAccess.permissions(request -> permissionsForPendingMessageHandle(request.getRecallHandle())),
                 AuditRule.of("recall message"),
                 timers::recall);
 
         TransactionHandler transactions = new TransactionHandler(dependencies, clock);
-        addUnauditedRpc(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::list);
+        addUnauditedRpc(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::listTransactions);
         addRpc(
                 AdminGrpc.getFinishTransactionMethod(),
-                RequiredAccess.permissions(request -> permissionsOfHandle(request.getTransactionId())),
+                RequiredAccess.permissions(request -> permissionsForPendingMessageHandle(request.getTransactionId())),
                 AuditRule.of("end transaction"),
                 transactions::endTransaction);
 
@@ -332,7 +333,7 @@ final class AdminRpcTable {
                 new SettingsSyncHandler(dependencies)::listSettings);
         addUnauditedRpc(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
         addUnauditedRpc(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
-            dependencies.stops().receive(report);
+            dependencies.stopReasonExchange().receive(report);
             call.respond(ReportStopResponse.getDefaultInstance());
         });
     }
@@ -384,8 +385,8 @@ final class AdminRpcTable {
         };
     }
 
-    private static List<String> restoredName(UndeleteRequest request) {
-        return List.of(UndeleteHandler.newName(request));
+    private static List<String> undeleteTargetName(UndeleteRequest request) {
+        return List.of(UndeleteHandler.nameAfterUndelete(request));
     }
 
     private static <Q, A> BiConsumer<Q, AdminCall<A>> leaderOnlyHandler(BiConsumer<Q, AdminCall<A>> responses) {
@@ -424,7 +425,7 @@ final class AdminRpcTable {
     private static RequiredAccess<UndeleteRequest> undeleteAccess(Resource resource, Action toWrite) {
         return RequiredAccess.permissions(request -> {
             String from = request.getName();
-            String to = UndeleteHandler.newName(request);
+            String to = UndeleteHandler.nameAfterUndelete(request);
             AccessPermission manage = new AccessPermission(Action.MANAGE, resource, from, false);
             return to.equals(from)
                     ? List.of(manage)
@@ -462,14 +463,14 @@ final class AdminRpcTable {
      * nothing would be unsafe: the leader may know the topic, and does not check the permissions of a forwarded request
      * again.
      */
-    private List<AccessPermission> permissionsOfHandle(String handle) {
+    private List<AccessPermission> permissionsForPendingMessageHandle(String handle) {
         return RecallHandle.decode(handle)
                 .filter(known -> known.brokerGroup().equals(dependencies.groupName()))
                 .map(known -> dependencies
                         .topics()
                         .topicIncludingDeleted(known.topicId())
                         .map(TopicView::name)
-                        .map(AdminRpcTable::managePermissions)
+                        .map(AdminRpcTable::permissionsToManageTopic)
                         .orElse(List.of(AccessPermission.MANAGE_CLUSTER)))
                 .orElse(List.of());
     }
@@ -479,7 +480,7 @@ final class AdminRpcTable {
      * the cluster is listed first. The caller then gets the same error as for an unknown topic, which hides that the
      * topic exists.
      */
-    private static List<AccessPermission> managePermissions(String topic) {
+    private static List<AccessPermission> permissionsToManageTopic(String topic) {
         AccessPermission permission = topicAccess(Action.MANAGE, topic);
         return AdminCaller.current().canSeeTopic(topic)
                 ? List.of(permission)

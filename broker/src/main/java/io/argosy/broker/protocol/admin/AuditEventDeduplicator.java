@@ -16,7 +16,7 @@ final class AuditEventDeduplicator {
     private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int EVENTS_MAX = 100;
 
-    private record ReusableEvent(String changeKey, List<Long> eventNumbers, long timestampNanos) {}
+    private record ReusableEvent(String deduplicationKey, List<Long> eventNumbers, long timestampNanos) {}
 
     /** Each caller's latest audit event. It is reused if the caller repeats the same admin change. */
     private final Map<String, ReusableEvent> latestByCaller = new LinkedHashMap<>();
@@ -24,7 +24,9 @@ final class AuditEventDeduplicator {
     /** Returns the numbers of the audit events to reuse if the caller is repeating its previous change. */
     synchronized List<Long> onChangeStarted(String caller, String change, long nowNanos) {
         ReusableEvent latest = latestByCaller.remove(caller);
-        return latest != null && latest.changeKey.equals(change) && nowNanos - latest.timestampNanos <= WINDOW_NANOS
+        return latest != null
+                        && latest.deduplicationKey.equals(change)
+                        && nowNanos - latest.timestampNanos <= WINDOW_NANOS
                 ? latest.eventNumbers
                 : List.of();
     }

@@ -86,11 +86,11 @@ final class AuditEventFormatter {
     record AuditText(String action, String resource, List<String> details, boolean auditOptional) {
 
         /** The key is the same for all retries and steps of a command, so that they can share one audit event. */
-        String changeKey() {
-            return action + '\n' + resource + '\n' + (isMultiStep() ? "" : details);
+        String deduplicationKey() {
+            return action + '\n' + resource + '\n' + (isRedrive() ? "" : details);
         }
 
-        boolean isMultiStep() {
+        boolean isRedrive() {
             return action.equals(REDRIVE_ACTION) || action.equals(REDRIVE_TO_GROUP);
         }
     }
@@ -110,7 +110,7 @@ final class AuditEventFormatter {
     }
 
     /** Describes an admin request for the audit log, or returns empty if the request is read-only. */
-    <Q> Optional<AuditText> of(AuditRule<Q> note, Q asked) {
+    <Q> Optional<AuditText> toAuditText(AuditRule<Q> note, Q asked) {
         if (note.readOnly.test(asked)) {
             return Optional.empty();
         }

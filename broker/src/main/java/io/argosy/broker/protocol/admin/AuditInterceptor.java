@@ -88,7 +88,7 @@ final class AuditInterceptor implements ServerInterceptor {
             public void onHalfClose() {
                 Optional<AuditText> text = request == null
                         ? Optional.empty() // The handler rejects a call without a request.
-                        : formatter.of(
+                        : formatter.toAuditText(
                                 rpcTable.policyOf(call.getMethodDescriptor()).audit(), request);
                 if (text.isEmpty()) {
                     super.onHalfClose();
@@ -98,7 +98,7 @@ final class AuditInterceptor implements ServerInterceptor {
                 String caller = operator.toProto().toString();
                 AuditedChange running = new AuditedChange(caller, text.get());
                 List<Long> reused =
-                        deduplicator.onChangeStarted(caller, text.get().changeKey(), nanoClock.getAsLong());
+                        deduplicator.onChangeStarted(caller, text.get().deduplicationKey(), nanoClock.getAsLong());
                 recording.eventNumbers.addAll(reused);
                 recordRemainingEventsAndExecute(operator, recording, running, change);
             }
@@ -174,9 +174,9 @@ final class AuditInterceptor implements ServerInterceptor {
                     ? status
                     : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
             runningChange
-                    .filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isMultiStep())
+                    .filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isRedrive())
                     .ifPresent(change -> deduplicator.allowEventReuse(
-                            change.caller, change.text.changeKey(), eventNumbers, nanoClock.getAsLong()));
+                            change.caller, change.text.deduplicationKey(), eventNumbers, nanoClock.getAsLong()));
             for (long about : eventNumbers) {
                 var unused = auditRecorder
                         .recordOutcome(about, outcome(outcome))

@@ -59,7 +59,7 @@ public final class AuditRecorder {
         this.dependencies = dependencies;
         this.leaderAdmin = leaderAdmin;
         this.clock = clock;
-        this.auditor = dependencies.authorizer().missing().auditor();
+        this.auditor = dependencies.authorizer().missingPermissionTracker().auditor();
         auditor.setSink(this::recordAccess);
     }
 
@@ -69,7 +69,7 @@ public final class AuditRecorder {
     }
 
     private void recordAccess(ChangeNote note) {
-        if (!recordsAllKinds()) {
+        if (!recordsAccessEvents()) {
             logEvent(0, note);
             return;
         }
@@ -90,7 +90,7 @@ public final class AuditRecorder {
      * feature level at which each kind of event has its own retention limit. With one shared limit, these events could
      * push the admin changes out of the audit log.
      */
-    boolean recordsAllKinds() {
+    boolean recordsAccessEvents() {
         return dependencies.state().features().isOn(Feature.AUDIT_PER_USER);
     }
 
@@ -100,7 +100,7 @@ public final class AuditRecorder {
      * @return the event number, or the reason why the event was not recorded; never completes exceptionally
      */
     CompletableFuture<NoteChangeResponse> recordForwarded(ChangeNote note) {
-        return recordForwarded(RecordAuditEvent.NEW_EVENT, note).thenApply(response -> {
+        return recordForwarded(RecordAuditEvent.NEW_EVENT_NUMBER, note).thenApply(response -> {
             if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
                 logEvent(response.getNumber(), note);
             }
@@ -135,7 +135,7 @@ public final class AuditRecorder {
     /**
      * Proposes an audit record, forwarding it to the leader if necessary.
      *
-     * @param about the number of the event whose outcome this is, or {@link RecordAuditEvent#NEW_EVENT} for a new event
+     * @param about the number of the event whose outcome this is, or {@link RecordAuditEvent#NEW_EVENT_NUMBER} for a new event
      */
     private CompletableFuture<NoteChangeResponse> recordForwarded(long about, MessageLite content) {
         NoteChangeRequest request = NoteChangeRequest.newBuilder()
@@ -172,7 +172,7 @@ public final class AuditRecorder {
 
     private RecordAuditEvent toCommand(NoteChangeRequest request) {
         ByteBuffer content = request.getContent().asReadOnlyByteBuffer();
-        if (request.getAbout() != RecordAuditEvent.NEW_EVENT || !recordsAllKinds()) {
+        if (request.getAbout() != RecordAuditEvent.NEW_EVENT_NUMBER || !recordsAccessEvents()) {
             return new RecordAuditEvent(clock.millis(), request.getAbout(), content);
         }
         return newEvent(content, clock.millis());
@@ -191,7 +191,7 @@ public final class AuditRecorder {
                 newEvent(note.toByteString().asReadOnlyByteBuffer(), nowMillis),
                 new RecordAuditEvent(
                         nowMillis,
-                        RecordAuditEvent.LATEST_EVENT,
+                        RecordAuditEvent.LATEST_EVENT_NUMBER,
                         done.toByteString().asReadOnlyByteBuffer()));
     }
 
@@ -207,7 +207,7 @@ public final class AuditRecorder {
         };
         int kept =
                 user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? EVENTS_PER_CATEGORY : EVENTS_PER_USER;
-        return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT, room, kept, content);
+        return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT_NUMBER, room, kept, content);
     }
 
     /** An event that cannot be parsed comes from a newer version, and is treated as having no user. */

@@ -53,7 +53,7 @@ final class BackupHandler {
             return;
         }
         var unused = archiver.control()
-                .change(
+                .applyChangeRequest(
                         new BackupControl.Request(known.get(), window, request.getAcceptTwoPrimaries()),
                         this::probeOtherReplicas)
                 .whenComplete((outcome, failure) -> {
@@ -132,7 +132,7 @@ final class BackupHandler {
             call.end(AdminResponses.invalid("the probe must be a UUID"));
             return;
         }
-        StoreProbe probe = archiver.probe();
+        StoreProbe probe = archiver.storeProbe();
         var unused = probe.probeAsFollower(id)
                 .whenComplete(
                         (problem, failure) -> call.end(failure == null ? statusOf(problem) : failureStatus(failure)));

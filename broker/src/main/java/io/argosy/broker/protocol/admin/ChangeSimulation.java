@@ -83,8 +83,8 @@ final class ChangeSimulation {
                 Stream.concat(
                         managePermission(Resource.TOPIC, change.getSpread().getName()),
                         change.getSpread().getReadersList().stream()
-                                .map(reader ->
-                                        AccessPermission.to(Action.DESCRIBE, Resource.GROUP, reader.getGroup())));
+                                .map(reader -> AccessPermission.forAction(
+                                        Action.DESCRIBE, Resource.GROUP, reader.getGroup())));
             case GROUP -> managePermission(Resource.GROUP, change.getGroup().getName());
             case DELETE_TOPIC -> managePermission(Resource.TOPIC, change.getDeleteTopic());
             case DELETE_GROUP -> managePermission(Resource.GROUP, change.getDeleteGroup());
@@ -93,7 +93,7 @@ final class ChangeSimulation {
     }
 
     private static Stream<AccessPermission> managePermission(Resource resource, String name) {
-        return Stream.of(AccessPermission.to(Action.MANAGE, resource, name));
+        return Stream.of(AccessPermission.forAction(Action.MANAGE, resource, name));
     }
 
     static void check(
@@ -122,7 +122,7 @@ final class ChangeSimulation {
     private static Optional<String> settingsProblem(ClusterSettings settings, AdminCaller caller) {
         return caller.isSuperuser()
                 ? settings.getNamespaceReservesMap().values().stream()
-                        .flatMap(bytes -> TopicReserveAdmission.rangeProblem(bytes).stream())
+                        .flatMap(bytes -> TopicReserveAdmission.outOfRangeReason(bytes).stream())
                         .findFirst()
                 : Optional.of("only a superuser can check changes against other cluster settings");
     }
@@ -171,7 +171,7 @@ final class ChangeSimulation {
                 .or(() -> current.map(TopicView::whenFull))
                 .orElse(FullLogPolicy.DELETE_OLDEST);
         var refuse = new RefuseBacklogAdmission(dependencies, caller, this::backlogs);
-        Optional<String> problem = TopicHandler.limitsProblem(request, current)
+        Optional<String> problem = TopicHandler.findLimitViolation(request, current)
                 .or(() -> bytes == currentBytes ? Optional.empty() : validateReserveBytes(name, currentBytes, bytes))
                 .or(() -> current.flatMap(topic -> refuse.checkTopicChange(topic, whenFull, bytes)))
                 .or(() -> Optional.of(TopicHandler.TOO_MANY_QUEUES.getMessage())
@@ -186,13 +186,13 @@ final class ChangeSimulation {
     }
 
     private Optional<String> validateReserveBytes(String name, long currentBytes, long bytes) {
-        return TopicReserveAdmission.rangeProblem(bytes)
+        return TopicReserveAdmission.outOfRangeReason(bytes)
                 .or(() -> reserves.requiredPermissions(name, bytes).stream()
                         .flatMap(needed ->
                                 caller.missingPermission(needed.action(), needed.resource(), needed.name()).stream())
                         .findFirst()
                         .map(missing -> "the topic's namespace has no reserve, and " + caller.denialText(missing)))
-                .or(() -> reserves.capacityProblem(name, currentBytes, bytes));
+                .or(() -> reserves.insufficientCapacityReason(name, currentBytes, bytes));
     }
 
     private Optional<String> deleteTopic(String name) {
@@ -206,7 +206,7 @@ final class ChangeSimulation {
     }
 
     private Optional<String> deleteGroup(String name) {
-        Optional<String> problem = dependencies.leader().noEffectExplainer().failoverProblem(name);
+        Optional<String> problem = dependencies.leader().noEffectExplainer().explainConsumersStillReconnecting(name);
         if (problem.isEmpty()) {
             deletedGroups.add(name);
             quotas.deleteGroup(name);

@@ -70,7 +70,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         if (call.rejectIfInvalid(ClusterSettingsValidator.validationError(next))) {
             return;
         }
-        if (ClusterSettingsValidator.addsTenantLimits(current(), next)
+        if (ClusterSettingsValidator.addsPerUserLimits(current(), next)
                 && call.rejectIfDisabled(Feature.TENANT_LIMITS)) {
             return;
         }
@@ -104,7 +104,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
 
     void listMissingPermissions(ListMissingRightsRequest request, AdminCall<ListMissingRightsResponse> call) {
         var response = ListMissingRightsResponse.newBuilder().setStatus(AdminResponses.OK);
-        MissingPermissionTracker missing = dependencies.authorizer().missing();
+        MissingPermissionTracker missing = dependencies.authorizer().missingPermissionTracker();
         response.setSinceMillis(missing.sinceMillis()).setIncomplete(missing.isIncomplete());
         missing.list().stream()
                 .limit(MISSING_PERMISSIONS_MAX)

@@ -104,22 +104,26 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         call.runOnLeaderWithFallback(
                 names,
                 () -> call.respond(response.addAllFigures(
-                                new TopicAndGroupStatistics(dependencies).ofGroups(page, subscriptionsByGroup))
+                                new TopicAndGroupStatistics(dependencies).statsOfGroups(page, subscriptionsByGroup))
                         .setFiguresMillis(clock.millis())
                         .build()));
     }
 
     void describeGroup(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
         if (groupTable().group(request.getName()).isPresent()) {
-            describeAfterApply(request, call);
+            describeGroupAfterProgressApplied(request, call);
         } else {
             // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
             // before the log records the consumer group. Wait until the writes in flight are applied.
-            dependencies.consumeService().whenApplied(Context.current().wrap(() -> describeAfterApply(request, call)));
+            dependencies
+                    .consumeService()
+                    .runAfterProgressApplied(
+                            Context.current().wrap(() -> describeGroupAfterProgressApplied(request, call)));
         }
     }
 
-    private void describeAfterApply(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
+    private void describeGroupAfterProgressApplied(
+            DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
         List<RefusedFilter> rejected = new TopicAndGroupStatistics(dependencies).rejectedFilters(request.getName());
         RemotingGroupRegistry remoting = dependencies.leader().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
@@ -144,7 +148,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())
                 .addAllConflicts(remoting.conflicts(request.getName()))
-                .setCanComeBack(call.supportsUndo());
+                .setCanComeBack(call.allReplicasSupportUndo());
         mode.ifPresent(response::setRemotingMode);
         new TopicAndGroupStatistics(dependencies)
                 .pendingRetries(request.getName(), found.get().queues())
@@ -162,7 +166,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     .setMinOffset(dependencies.state().queues().minOffset(queue.topicId(), queue.queueId()))
                     .setMaxOffset(dependencies.state().queues().maxOffset(queue.topicId(), queue.queueId()))
                     .setBaseOffset(queue.baseOffset())
-                    .setAcknowledgedAboveBase(queue.ackedAboveBase())
+                    .setAcknowledgedAboveBase(queue.ackedCountAboveBaseOffset())
                     .setInFlight(queue.inFlight())
                     .setPulledOffset(remoting.pulledOffset(
                             new GroupQueueKey(request.getName(), queue.topicId(), queue.queueId())))
@@ -272,17 +276,18 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     /** Rejects the request and returns true if a new leader may not know all of the consumer group's members yet. */
     private static boolean rejectIfMembersNotYetKnown(AdminDependencies dependencies, String name, AdminCall<?> call) {
         return call.rejectIfPreconditionFails(
-                dependencies.leader().noEffectExplainer().failoverProblem(name));
+                dependencies.leader().noEffectExplainer().explainConsumersStillReconnecting(name));
     }
 
     void deleteOffsets(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
         dependencies
                 .consumeService()
-                .whenApplied(() -> deleteOffsetsAfterApply(request.getGroup(), request.getTopic(), call));
+                .runAfterProgressApplied(
+                        () -> deleteOffsetsAfterProgressApplied(request.getGroup(), request.getTopic(), call));
     }
 
-    private void deleteOffsetsAfterApply(String group, String topic, AdminCall<ForgetTopicResponse> call) {
+    private void deleteOffsetsAfterProgressApplied(String group, String topic, AdminCall<ForgetTopicResponse> call) {
         Optional<GroupView> found = groupTable().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));

@@ -110,7 +110,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
     private RedriveGuard redriveGuard(AdminCaller operator) {
         return topic -> !operator.isUser() || dependencies.authorizer().mayWrite(operator.user(), topic)
                 ? Optional.empty()
-                : Optional.of(operator.denialText(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
+                : Optional.of(operator.denialText(AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, topic)));
     }
 
     private void redriveLocally(
@@ -171,7 +171,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                 .flatMap(topic -> dependencies
                         .leader()
                         .noEffectExplainer()
-                        .deadLetterProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
+                        .explainIneffectiveDeadLettering(
+                                request.getGroup(), topic, request.getQueueId(), request.getOffset()));
         if (call.rejectIfPreconditionFails(ignored)) {
             return;
         }
@@ -202,8 +203,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                 .setMessageId(moved.messageId())
                 .setMessageGroup(moved.messageGroup())
                 .setClientId(moved.clientId())
-                .setHeldBy(moved.blockingClient());
-        moved.blockingOffset().ifPresent(response::setHeldOffset);
+                .setHeldBy(moved.clientHoldingBlockingMessage());
+        moved.blockingFifoMessageOffset().ifPresent(response::setHeldOffset);
         return response.build();
     }
 }

@@ -88,7 +88,7 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
                 dependencies.groupName(),
                 message.topicId(),
                 message.dueMillis(),
-                dependencies.state().pending().tickets().toClientTicket(message.ticket()),
+                dependencies.state().pending().ticketNumbering().toClientTicket(message.ticket()),
                 content.id());
         return info.setMessageId(content.messageIdOrUnreadableReason())
                 .setRecallHandle(handle.encode())
@@ -131,9 +131,11 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
     }
 
     private void recallLocally(RecallHandle handle, AdminCall<RecallTimerResponse> call) {
-        OptionalLong ticket = dependencies.state().pending().tickets().fromClientTicket(handle.ticket());
+        OptionalLong ticket =
+                dependencies.state().pending().ticketNumbering().fromClientTicket(handle.delayedMessageTicket());
         if (ticket.isEmpty()) {
-            call.end(AdminResponses.notFound("message " + handle.messageId() + ": " + RecallHandle.NOT_RESTORED_TEXT));
+            call.end(AdminResponses.notFound(
+                    "message " + handle.messageId() + ": " + RecallHandle.MISSING_AFTER_RESTORE_TEXT));
             return;
         }
         call.propose(
@@ -146,7 +148,8 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
         AdminStatus status = switch (withdrawal) {
             case DONE, AGAIN -> AdminResponses.OK;
             case GONE, OTHER_TOPIC, COMMITTED ->
-                AdminResponses.notFound("message " + handle.messageId() + ": " + handle.notPendingText(nowMillis));
+                AdminResponses.notFound(
+                        "message " + handle.messageId() + ": " + handle.messageNotPendingErrorText(nowMillis));
         };
         return RecallTimerResponse.newBuilder()
                 .setMessageId(handle.messageId())

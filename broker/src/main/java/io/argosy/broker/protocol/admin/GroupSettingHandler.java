@@ -81,7 +81,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                                 .settings(name)
                                 .start());
         return changesStart && dependencies.leader().leadership().view().isLeader()
-                ? dependencies.leader().noEffectExplainer().startPositionProblem(name)
+                ? dependencies.leader().noEffectExplainer().explainIneffectiveStartPosition(name)
                 : Optional.empty();
     }
 
@@ -131,7 +131,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                         request.hasKeepFiltersMillis()
                                 ? Optional.of(Duration.ofMillis(request.getKeepFiltersMillis()))
                                 : Optional.empty())
-                .ifAllFail(allFailPolicy(request))
+                .withAllFailPolicy(policyWhenAllMessagesFail(request))
                 .ackTimeout(ackTimeout(request));
     }
 
@@ -150,7 +150,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
      * Returns the requested policy for when a consumer group fails on every message: slow down delivery, or continue.
      * Returns empty, which means the default, while the cluster's feature level is too low to store this setting.
      */
-    private Optional<ConsumerGroupSettings.AllFailPolicy> allFailPolicy(ConfigureGroupRequest request) {
+    private Optional<ConsumerGroupSettings.AllFailPolicy> policyWhenAllMessagesFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !dependencies.state().features().isOn(Feature.CONSUMER_BACKOFF)) {
             return Optional.empty();
         }
@@ -180,7 +180,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     /** Builds the request that gives a consumer group exactly these settings, replacing all previous ones. */
     private static ConfigureGroupRequest toConfigureRequest(ConsumerGroupSettings own) {
         ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder()
-                .setAttempts(own.attempts().orElse(0))
+                .setAttempts(own.deliveryAttempts().orElse(0))
                 .setDelays(ConfigureGroupRequest.Delays.newBuilder()
                         .addAllMillis(own.retryDelays().orElse(List.of()).stream()
                                 .map(Duration::toMillis)
@@ -203,7 +203,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     static GroupSettingsInfo effectiveSettings(ReplicatedState state, String name) {
         ConsumerGroupSettings own = state.consumerGroups().settings(name);
         GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()
-                .setAttempts(own.effectiveAttempts())
+                .setAttempts(own.effectiveDeliveryAttempts())
                 .setAckTimeoutMillis(
                         state.consumerGroups().ackTimeout(name, false).toMillis())
                 .setFifoAckTimeoutMillis(

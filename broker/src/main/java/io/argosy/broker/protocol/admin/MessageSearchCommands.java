@@ -83,7 +83,7 @@ final class MessageSearchCommands {
         }
     }
 
-    private final SearchLimiter clusterSecretLimiter = new SearchLimiter(2);
+    private final SearchLimiter clusterSecretCallerLimiter = new SearchLimiter(2);
 
     /** Limits the searches of all users together. One user can occupy at most two slots, and so cannot block all. */
     private final SearchLimiter userLimiter = new SearchLimiter(3);
@@ -119,9 +119,9 @@ final class MessageSearchCommands {
                     request.getLimit() == 0 ? LIMIT_MAX : Math.min(request.getLimit(), LIMIT_MAX),
                     request.getNext()));
             addFoundMessages(page.messages(), response);
-            response.setNext(page.nextToken()).setEnd(page.endToken());
-            if (!isUserIdOrKeySearch(request.getKey())
-                    && (response.getMessagesCount() > 0 || !isUserIdOrKeySearch(request.getMessageId()))) {
+            response.setNext(page.nextPageToken()).setEnd(page.logEndPageToken());
+            if (!isUserSearchingByIdOrKey(request.getKey())
+                    && (response.getMessagesCount() > 0 || !isUserSearchingByIdOrKey(request.getMessageId()))) {
                 response.setReadBytes(page.readBytes()).setDiskBytes(page.diskBytes());
             }
             return AdminResponses.OK;
@@ -146,7 +146,7 @@ final class MessageSearchCommands {
      * Returns whether the caller is a user who searches by message ID or key. In that case the response may have to
      * hide how many bytes the search has read. A high number would reveal a match in a topic that the user may not see.
      */
-    private static boolean isUserIdOrKeySearch(String idOrKey) {
+    private static boolean isUserSearchingByIdOrKey(String idOrKey) {
         return AdminCaller.current().isUser() && !idOrKey.isEmpty();
     }
 
@@ -166,7 +166,7 @@ final class MessageSearchCommands {
             MessageHistory history = messages.history(request.getMessageId(), request.getGroup());
             response.setPartial(!history.complete());
             addHistory(history, response);
-            if (!response.getMessage().isEmpty() || !isUserIdOrKeySearch(request.getMessageId())) {
+            if (!response.getMessage().isEmpty() || !isUserSearchingByIdOrKey(request.getMessageId())) {
                 response.setReadBytes(history.readBytes());
             }
             return AdminResponses.OK;
@@ -230,7 +230,7 @@ final class MessageSearchCommands {
             Consumer<AdminStatus> status,
             Supplier<T> response,
             Supplier<AdminStatus> search) {
-        SearchLimiter limiter = AdminCaller.current().isUser() ? userLimiter : clusterSecretLimiter;
+        SearchLimiter limiter = AdminCaller.current().isUser() ? userLimiter : clusterSecretCallerLimiter;
         if (!limiter.acquire()) {
             responses.onError(busyError("this replica is busy with other searches: try again in a moment"));
             return;
@@ -284,14 +284,14 @@ final class MessageSearchCommands {
     private LifeEvent toProto(MessageHistory.Event event, MessageRedactionPolicy redaction) {
         LifeEvent.Builder builder = LifeEvent.newBuilder()
                 .setWhat(event.type().name())
-                .setMillis(event.millis())
+                .setMillis(event.timestampMillis())
                 .setLogIndex(event.logIndex())
                 .setTerm(event.term())
                 .setPlace(toProto(event.position()))
                 .setGroup(event.group())
                 .setClient(event.client())
                 .setAttempt(event.attempt())
-                .setUntilMillis(event.untilMillis())
+                .setUntilMillis(event.dueOrVisibleAtMillis())
                 .setReason(event.reason())
                 .setLast(event.lastAttempt());
         if (redaction.canReadFailures(event.position().topicId(), event.group())) {
@@ -309,7 +309,7 @@ final class MessageSearchCommands {
                 .setState(groupStatus.state().name())
                 .setAttempts(groupStatus.attempts())
                 .setClient(groupStatus.client())
-                .setUntilMillis(groupStatus.untilMillis())
+                .setUntilMillis(groupStatus.dueOrVisibleAtMillis())
                 .addAllFilters(groupStatus.filters())
                 .setLast(groupStatus.lastAttempt())
                 .build();

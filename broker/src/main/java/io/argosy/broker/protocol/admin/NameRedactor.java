@@ -89,7 +89,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
         return switch (field) {
             case "topic", "topics", "origin_topic", "detail", "other_detail", "message" ->
                 NAME.matcher(text)
-                        .replaceAll(name -> isHiddenForeignTopic(caller, name.group(), group)
+                        .replaceAll(name -> isHiddenTopicOfOtherNamespace(caller, name.group(), group)
                                 ? placeholder(name.group())
                                 : name.group());
             default -> text;
@@ -97,7 +97,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
     }
 
     /** Returns whether the topic is in another namespace than the consumer group, and the caller has no permission on it. */
-    private static boolean isHiddenForeignTopic(AdminCaller caller, String topic, String group) {
+    private static boolean isHiddenTopicOfOtherNamespace(AdminCaller caller, String topic, String group) {
         String namespace = Namespaces.prefixOf(topic);
         return !namespace.isEmpty()
                 && !namespace.equals(Namespaces.prefixOf(group))

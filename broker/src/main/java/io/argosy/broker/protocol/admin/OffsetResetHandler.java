@@ -23,10 +23,10 @@ record OffsetResetHandler(AdminDependencies dependencies) {
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        dependencies.consumeService().whenApplied(() -> seekAfterApply(request, call));
+        dependencies.consumeService().runAfterProgressApplied(() -> seekAfterProgressApplied(request, call));
     }
 
-    private void seekAfterApply(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
+    private void seekAfterProgressApplied(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         Optional<TopicView> topic = dependencies.topics().topic(request.getTopic());
         Optional<AdminStatus> problem = validateRequest(request, topic);
         if (problem.isPresent() || topic.isEmpty()) {
@@ -75,7 +75,10 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         }
         // A dry run is allowed while consumers are running, so that the operator can plan the reset.
         Optional<String> ignored = topic.filter(any -> !request.getDryRun())
-                .flatMap(found -> dependencies.leader().noEffectExplainer().seekProblem(request.getGroup(), found));
+                .flatMap(found -> dependencies
+                        .leader()
+                        .noEffectExplainer()
+                        .explainIneffectiveOffsetReset(request.getGroup(), found));
         if (ignored.isPresent()) {
             return Optional.of(AdminResponses.failedPrecondition(ignored.get()));
         }

@@ -30,7 +30,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
         BiConsumer<AdminStatus, String> decided = (status, reason) -> call.respond(ChangeMembershipResponse.newBuilder()
                 .setStatus(status)
                 .setReason(reason)
-                .setLeaderId(impliesLeadership(status, reason) ? selfId() : 0)
+                .setLeaderId(resultProvesLeadership(status, reason) ? selfId() : 0)
                 .build());
         CompletableFuture<RaftAdminResult> asked;
         try {
@@ -47,7 +47,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
      * apply the change or give a reason for rejecting it. A forwarded request needs no such test, because its response
      * carries the leader's ID.
      */
-    private static boolean impliesLeadership(AdminStatus status, String reason) {
+    private static boolean resultProvesLeadership(AdminStatus status, String reason) {
         return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();
     }
 

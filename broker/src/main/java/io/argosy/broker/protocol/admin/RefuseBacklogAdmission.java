@@ -32,7 +32,7 @@ record RefuseBacklogAdmission(
         boolean raises = !topic.rejectsWhenFull() || reserveBytes < topic.reserveBytes();
         return raises && appliesTo(whenFull)
                 ? checkBacklogFits(
-                        dependencies.leader().backlogs().of(topic),
+                        dependencies.leader().backlogs().backlogOf(topic),
                         reserveBytes,
                         "Consume or skip messages first, or ask")
                 : Optional.empty();
@@ -43,7 +43,7 @@ record RefuseBacklogAdmission(
                 ? dependencies
                         .leader()
                         .backlogs()
-                        .backlogAfterReset(topic, group, offsets)
+                        .backlogAfterOffsetReset(topic, group, offsets)
                         .flatMap(after ->
                                 checkBacklogFits(after, topic.reserveBytes(), "Choose a later position, or ask"))
                 : Optional.empty();
@@ -51,7 +51,7 @@ record RefuseBacklogAdmission(
 
     Optional<String> checkUndelete(TopicView deleted) {
         return appliesTo(deleted.whenFull())
-                ? checkBacklogFits(dependencies.leader().backlogs().of(deleted), deleted.reserveBytes(), "Ask")
+                ? checkBacklogFits(dependencies.leader().backlogs().backlogOf(deleted), deleted.reserveBytes(), "Ask")
                 : Optional.empty();
     }
 
@@ -65,7 +65,10 @@ record RefuseBacklogAdmission(
         if (after.unreadBytes() == 0) {
             return Optional.empty();
         }
-        long limitBytes = dependencies.leader().reserves().savableBytes(after.topic(), reserveBytes, backlogs.get());
+        long limitBytes = dependencies
+                .leader()
+                .reserves()
+                .backlogBytesSavableFromTrim(after.topic(), reserveBytes, backlogs.get());
         return after.unreadBytes() <= limitBytes
                 ? Optional.empty()
                 : Optional.of("topic " + after.topic().name() + " would have " + ByteSizes.format(after.unreadBytes())

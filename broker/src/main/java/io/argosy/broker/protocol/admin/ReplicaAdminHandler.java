@@ -32,13 +32,13 @@ final class ReplicaAdminHandler {
     private static final Logger log = LoggerFactory.getLogger(ReplicaAdminHandler.class);
 
     private final AdminDependencies dependencies;
-    private final FeatureLevelHandler features;
+    private final FeatureLevelHandler featureLevelHandler;
     private final InstantSource clock;
     private final long startedMillis;
 
-    ReplicaAdminHandler(AdminDependencies dependencies, FeatureLevelHandler features, InstantSource clock) {
+    ReplicaAdminHandler(AdminDependencies dependencies, FeatureLevelHandler featureLevelHandler, InstantSource clock) {
         this.dependencies = dependencies;
-        this.features = features;
+        this.featureLevelHandler = featureLevelHandler;
         this.clock = clock;
         this.startedMillis = clock.millis();
     }
@@ -53,12 +53,12 @@ final class ReplicaAdminHandler {
                         .setGroupUuid(DescribeClusterService.uuidToBytes(uuid))
                         .build());
             } else {
-                call.end(bootstrapFailure(AdminResponses.cause(failure)));
+                call.end(bootstrapFailureStatus(AdminResponses.cause(failure)));
             }
         });
     }
 
-    private AdminStatus bootstrapFailure(Throwable failure) {
+    private AdminStatus bootstrapFailureStatus(Throwable failure) {
         if (failure instanceof RaftNode.BootstrapException) {
             return AdminResponses.failedPrecondition(String.valueOf(failure.getMessage()));
         }
@@ -122,12 +122,12 @@ final class ReplicaAdminHandler {
                         .setToIndex(damage.toIndex())
                         .setDetail(damage.detail())));
         response.addAllStopped(dependencies
-                .stops()
+                .stopReasonExchange()
                 .stopReasons(id -> status.peers().stream()
                         .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.unresponsive())));
         UnreadMessageReport.addTo(response, dependencies.leader());
         dependencies.replicaStatusContributor().accept(response);
-        features.addFeatureLevelsTo(response);
+        featureLevelHandler.addFeatureLevelsTo(response);
         call.respond(response.build());
     }
 

@@ -26,15 +26,15 @@ public final class ReplicaStopReasonExchange {
     private static final long TIMEOUT_MILLIS = 500;
 
     /** A replica that responds later than this after reporting its stop is assumed to have restarted. */
-    private static final long GRACE_MILLIS = 5_000;
+    private static final long SHUTDOWN_GRACE_MILLIS = 5_000;
 
     private final InstantSource clock;
-    private final Map<Integer, ReceivedReport> reports = new ConcurrentHashMap<>();
+    private final Map<Integer, ReceivedReport> reportsByReplicaId = new ConcurrentHashMap<>();
     private volatile Function<StoppedReplica, Future<?>> broadcaster = report -> {
         throw new IllegalStateException("not connected yet");
     };
 
-    private record ReceivedReport(StoppedReplica report, long atMillis) {}
+    private record ReceivedReport(StoppedReplica report, long receivedMillis) {}
 
     public ReplicaStopReasonExchange(InstantSource clock) {
         this.clock = clock;
@@ -46,7 +46,7 @@ public final class ReplicaStopReasonExchange {
     }
 
     /** Sends the stop reason to the other replicas and waits briefly. Never throws, as the process is exiting. */
-    public void announce(int replicaId, int exitCode, String reason) {
+    public void announceStopReason(int replicaId, int exitCode, String reason) {
         try {
             broadcaster
                     .apply(StoppedReplica.newBuilder()
@@ -68,7 +68,7 @@ public final class ReplicaStopReasonExchange {
                 report.getReplicaId(),
                 report.getExitCode(),
                 report.getReason());
-        reports.put(report.getReplicaId(), new ReceivedReport(report, clock.millis()));
+        reportsByReplicaId.put(report.getReplicaId(), new ReceivedReport(report, clock.millis()));
     }
 
     /**
@@ -78,12 +78,13 @@ public final class ReplicaStopReasonExchange {
      */
     List<StoppedReplica> stopReasons(IntPredicate responses) {
         long nowMillis = clock.millis();
-        reports.entrySet()
-                .removeIf(entry ->
-                        nowMillis - entry.getValue().atMillis > GRACE_MILLIS && responses.test(entry.getKey()));
-        return reports.values().stream()
+        reportsByReplicaId
+                .entrySet()
+                .removeIf(entry -> nowMillis - entry.getValue().receivedMillis > SHUTDOWN_GRACE_MILLIS
+                        && responses.test(entry.getKey()));
+        return reportsByReplicaId.values().stream()
                 .map(report -> report.report.toBuilder()
-                        .setAgeMillis(Math.max(0, nowMillis - report.atMillis))
+                        .setAgeMillis(Math.max(0, nowMillis - report.receivedMillis))
                         .build())
                 .toList();
     }

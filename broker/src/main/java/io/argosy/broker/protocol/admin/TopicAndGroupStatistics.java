@@ -21,7 +21,7 @@ import java.util.OptionalLong;
 /** Computes the message counts of topics and the lag of consumer groups from this replica's applied state. */
 record TopicAndGroupStatistics(AdminDependencies dependencies) {
 
-    TopicFigures ofTopic(TopicView topic) {
+    TopicFigures topicStats(TopicView topic) {
         long messages = 0;
         long written = 0;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
@@ -40,14 +40,14 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
     }
 
     /** Returns the statistics of the consumer groups, in the order of {@code names}. */
-    List<GroupFigures> ofGroups(List<String> names, Map<String, GroupSubscriptions> readings) {
+    List<GroupFigures> statsOfGroups(List<String> names, Map<String, GroupSubscriptions> readings) {
         Map<String, Integer> clients = dependencies.leader().clients().countByGroup();
         return names.stream()
-                .map(name -> ofGroup(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
+                .map(name -> groupStats(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
                 .toList();
     }
 
-    private GroupFigures ofGroup(String name, int clients, Optional<GroupSubscriptions> reading) {
+    private GroupFigures groupStats(String name, int clients, Optional<GroupSubscriptions> reading) {
         var figures =
                 GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetterCount(name));
         List<QueueView> queues = dependencies
@@ -127,7 +127,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
         return RetryCounts.of(dependencies.state(), group, queues)
                 .map(counts -> PendingRetries.newBuilder()
                         .setWaiting(counts.notYetDue())
-                        .setDue(counts.due())
+                        .setDue(counts.dueUnacked())
                         .build());
     }
 
@@ -147,7 +147,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
         return dependencies
                 .topics()
                 .topic(ResourceNames.DEAD_LETTER_PREFIX + group)
-                .map(deadLetters -> ofTopic(deadLetters).getMessages())
+                .map(deadLetters -> topicStats(deadLetters).getMessages())
                 .orElse(0L);
     }
 }

@@ -66,7 +66,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void createTopic(CreateTopicRequest request, AdminCall<CreateTopicResponse> call) {
         long bytes = request.getReserveBytes();
-        reserveAdmission().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
+        reserveAdmission()
+                .admit(
+                        request.getName(),
+                        bytes != 0,
+                        bytes,
+                        call,
+                        reserve -> createWithReserve(request, reserve, call));
     }
 
     static int initialQueueCount(AdminDependencies dependencies, int requested) {
@@ -83,7 +89,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         return new TopicReserveAdmission(dependencies);
     }
 
-    private void create(
+    private void createWithReserve(
             CreateTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
         int queueCount = initialQueueCount(dependencies, request.getQueueCount());
         Duration retention = request.getRetentionMillis() == 0
@@ -106,10 +112,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         boolean chosen =
                 request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST || reserve.isPresent();
-        long changedMillis = chosen ? call.settingsChangeMillis(SettingsTimestamp.CREATION, clock.millis()) : 0;
+        long changedMillis =
+                chosen ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, clock.millis()) : 0;
         var command = new CreateTopic(
                 clock.millis(), request.getName(), queueCount, retention, whenFull, type, changedMillis, reserve);
-        call.propose(command, TopicCommandOutcome.class, this::createResponse);
+        call.propose(command, TopicCommandOutcome.class, this::toCreateTopicResponse);
     }
 
     void extendTopicToBrokerGroup(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
@@ -154,7 +161,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         call.propose(
                 new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings.withReserve(reserve), readers),
                 TopicCommandOutcome.class,
-                this::createResponse);
+                this::toCreateTopicResponse);
     }
 
     static Optional<String> validateTopicExtension(SpreadTopicRequest request) {
@@ -178,7 +185,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .findFirst();
     }
 
-    private CreateTopicResponse createResponse(TopicCommandOutcome outcome) {
+    private CreateTopicResponse toCreateTopicResponse(TopicCommandOutcome outcome) {
         CreateTopicResponse.Builder response = CreateTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Created created) {
             response.setStatus(AdminResponses.OK).setTopic(AdminResponses.toProto(created.topic(), clock.millis()));
@@ -201,7 +208,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return TOO_MANY_QUEUES;
         }
         if (outcome instanceof TopicCommandOutcome.ReserveTooLarge tooLarge) {
-            return reserveAdmission().rejection(tooLarge);
+            return reserveAdmission().toRejectionStatus(tooLarge);
         }
         throw new AssertionError(outcome);
     }
@@ -212,7 +219,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     if (request.getCheckReserveOnly()) {
                         call.respond(dryRunResponse(request.getName(), reserve));
                     } else {
-                        alter(request, reserve, call);
+                        alterWithReserve(request, reserve, call);
                     }
                 });
     }
@@ -235,7 +242,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .build();
     }
 
-    private void alter(AlterTopicRequest request, Optional<TopicReserve> reserve, AdminCall<AlterTopicResponse> call) {
+    private void alterWithReserve(
+            AlterTopicRequest request, Optional<TopicReserve> reserve, AdminCall<AlterTopicResponse> call) {
         if (call.rejectIfDisabled(Feature.SETTINGS)) {
             return;
         }
@@ -252,12 +260,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         if (!settings.hasOnlyFeatureLevel2Attributes() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }
-        Optional<String> problem = limitsProblem(request, dependencies.topics().topic(request.getName()));
+        Optional<String> problem =
+                findLimitViolation(request, dependencies.topics().topic(request.getName()));
         if (call.rejectIfInvalid(problem) || call.rejectIfOverQueueQuota(request.getName(), request.getQueueCount())) {
             return;
         }
         long now = clock.millis();
-        RetentionGracePeriod old = retention.isEmpty() || request.getAtOnce() || !call.supportsUndo()
+        RetentionGracePeriod old = retention.isEmpty() || request.getAtOnce() || !call.allReplicasSupportUndo()
                 ? RetentionGracePeriod.NONE
                 : RetentionGracePeriod.forAnHour(now);
         long tooOld = old.equals(RetentionGracePeriod.NONE)
@@ -273,13 +282,14 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     found,
                     settings.whenFull().orElse(found.whenFull()),
                     settings.reserveBytesOr(found.reserveBytes()))))) {
-                call.propose(configure, TopicCommandOutcome.class, outcome -> alterResponse(outcome, now, tooOld));
+                call.propose(
+                        configure, TopicCommandOutcome.class, outcome -> toAlterTopicResponse(outcome, now, tooOld));
             }
         });
     }
 
     /** Returns why the requested queue count or retention is invalid for the topic. Zero means no change. */
-    static Optional<String> limitsProblem(AlterTopicRequest request, Optional<TopicView> current) {
+    static Optional<String> findLimitViolation(AlterTopicRequest request, Optional<TopicView> current) {
         int queueCount = request.getQueueCount();
         Duration retention = Duration.ofMillis(request.getRetentionMillis());
         return TopicLimits.validate(
@@ -300,12 +310,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .sum();
     }
 
-    private AlterTopicResponse alterResponse(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
+    private AlterTopicResponse toAlterTopicResponse(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
         AlterTopicResponse.Builder response = AlterTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Altered altered) {
             return response.setStatus(AdminResponses.OK)
                     .setTopic(AdminResponses.toProto(altered.topic(), nowMillis))
-                    .setTooOldThen(nowMillis < altered.topic().oldRetention().untilMillis() ? tooOld : 0)
+                    .setTooOldThen(
+                            nowMillis < altered.topic().retentionGracePeriod().untilMillis() ? tooOld : 0)
                     .build();
         }
         return response.setStatus(failureStatus(outcome)).build();
@@ -350,7 +361,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     request.getAfter().isEmpty() ? reporter.recentReport() : reporter.cachedReport();
             TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(dependencies);
             for (TopicView topic : page) {
-                TopicFigures.Builder figures = statistics.ofTopic(topic).toBuilder();
+                TopicFigures.Builder figures = statistics.topicStats(topic).toBuilder();
                 space.topicSpace(topic).ifPresent(figures::setSpace);
                 response.addFigures(figures);
             }
@@ -363,13 +374,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void describeTopic(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
         if (request.getWithClients()) {
-            call.runOnLeader(() -> describe(request, call));
+            call.runOnLeader(() -> respondWithTopicDescription(request, call));
         } else {
-            describe(request, call);
+            respondWithTopicDescription(request, call);
         }
     }
 
-    private void describe(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
+    private void respondWithTopicDescription(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
         Optional<TopicView> found = dependencies.topics().topic(request.getName());
         if (found.isEmpty()) {
             call.end(noSuchTopic(request.getName()));
@@ -379,7 +390,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setTopic(AdminResponses.toProto(topic, clock.millis()))
-                .setCanComeBack(call.supportsUndo());
+                .setCanComeBack(call.allReplicasSupportUndo());
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             response.addQueues(QueueInfo.newBuilder()
                     .setQueueId(queueId)
@@ -391,7 +402,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         if (request.getWithClients()) {
             ClientRegistry clients = dependencies.leader().clients();
-            response.setHasClients(clients.isTopicAnnounced(topic.name())
+            response.setHasClients(clients.isTopicUsedByLiveClient(topic.name())
                     || !clients.pullConsumers(
                                     topic.name(),
                                     group -> dependencies

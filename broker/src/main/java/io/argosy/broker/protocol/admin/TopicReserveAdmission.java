@@ -22,12 +22,12 @@ import java.util.function.Supplier;
 /**
  * Checks the reserve in a request that creates, alters or spreads a topic.
  *
- * @param reservesByTopic returns the sums of the reserves, as {@link TopicTable#reservedBytesByNamespacePrefix} does
+ * @param reserveBytesByTopic returns the sums of the reserves, as {@link TopicTable#reservedBytesByNamespacePrefix} does
  */
 record TopicReserveAdmission(
         AdminDependencies dependencies,
-        Supplier<NamespaceReserves> namespaces,
-        Supplier<Map<String, Long>> reservesByTopic) {
+        Supplier<NamespaceReserves> namespaceReserves,
+        Supplier<Map<String, Long>> reserveBytesByTopic) {
 
     /** Checks against the current state. */
     TopicReserveAdmission(AdminDependencies dependencies) {
@@ -51,7 +51,7 @@ record TopicReserveAdmission(
                         .topic(topic)
                         .map(TopicView::reserveBytes)
                         .orElse(0L);
-        return raises && namespaces.get().limitBytes(topic) == TopicReserve.UNLIMITED
+        return raises && namespaceReserves.get().limitBytes(topic) == TopicReserve.UNLIMITED
                 ? List.of(manageTopic, AccessPermission.MANAGE_CLUSTER)
                 : List.of(manageTopic);
     }
@@ -65,16 +65,16 @@ record TopicReserveAdmission(
     void admit(String topic, boolean requested, long bytes, AdminCall<?> call, Consumer<Optional<TopicReserve>> then) {
         if (!requested) {
             then.accept(Optional.empty());
-        } else if (!call.rejectIfInvalid(rangeProblem(bytes))) {
+        } else if (!call.rejectIfInvalid(outOfRangeReason(bytes))) {
             call.runOnLeader(() -> {
                 if (!call.rejectIfDisabled(Feature.RESERVES)) {
-                    then.accept(Optional.of(withLimits(topic, bytes)));
+                    then.accept(Optional.of(reserveWithLimits(topic, bytes)));
                 }
             });
         }
     }
 
-    static Optional<String> rangeProblem(long bytes) {
+    static Optional<String> outOfRangeReason(long bytes) {
         return bytes < 0 || bytes > TopicLimits.RESERVE_BYTES_MAX
                 ? Optional.of("a reserve must be at most " + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX) + ", not "
                         + Long.toUnsignedString(bytes) + " bytes")
@@ -82,24 +82,25 @@ record TopicReserveAdmission(
     }
 
     /** The state machine adds up the reserves as they are set, so the pool is extended by the parts without effect. */
-    private TopicReserve withLimits(String topic, long bytes) {
+    private TopicReserve reserveWithLimits(String topic, long bytes) {
         return new TopicReserve(
                 bytes,
-                dependencies.leader().reserves().poolBytes() + bytesAboveNamespaceLimits(),
-                namespaces.get().limitBytes(topic));
+                dependencies.leader().reserves().poolBytes() + reservedBytesAboveNamespaceLimits(),
+                namespaceReserves.get().limitBytes(topic));
     }
 
-    private long bytesAboveNamespaceLimits() {
-        Map<String, Long> sums = reservesByTopic.get();
-        return namespaces.get().limits().entrySet().stream()
+    private long reservedBytesAboveNamespaceLimits() {
+        Map<String, Long> sums = reserveBytesByTopic.get();
+        return namespaceReserves.get().limits().entrySet().stream()
                 .mapToLong(limit -> Math.max(0, sums.getOrDefault(limit.getKey(), 0L) - limit.getValue()))
                 .sum();
     }
 
     /** Returns the error that a change of the topic's reserve would get from the state machine. */
-    Optional<String> capacityProblem(String topic, long currentBytes, long bytes) {
-        return TopicTable.validateReserveBytes(topic, currentBytes, withLimits(topic, bytes), reservesByTopic)
-                .map(tooLarge -> rejection(tooLarge).getMessage());
+    Optional<String> insufficientCapacityReason(String topic, long currentBytes, long bytes) {
+        return TopicTable.validateReserveBytes(
+                        topic, currentBytes, reserveWithLimits(topic, bytes), reserveBytesByTopic)
+                .map(tooLarge -> toRejectionStatus(tooLarge).getMessage());
     }
 
     /**
@@ -110,23 +111,23 @@ record TopicReserveAdmission(
         if (deleted.reserveBytes() == 0 || AdminCaller.current().isAllowed(Action.MANAGE, Resource.CLUSTER, "")) {
             return Optional.empty();
         }
-        TopicReserve wanted = withLimits(name, deleted.reserveBytes());
-        boolean leavesLimit = wanted.namespaceBytes() == TopicReserve.UNLIMITED
-                && namespaces.get().limitBytes(deleted.name()) != TopicReserve.UNLIMITED;
+        TopicReserve wanted = reserveWithLimits(name, deleted.reserveBytes());
+        boolean leavesLimit = wanted.namespaceLimitBytes() == TopicReserve.UNLIMITED
+                && namespaceReserves.get().limitBytes(deleted.name()) != TopicReserve.UNLIMITED;
         Optional<String> problem = leavesLimit
                 ? Optional.of(
                         "the new name would take its reserve out of its namespace. Choose a name in that namespace")
                 : dependencies
                         .topics()
                         .validateReserveBytes(name, wanted)
-                        .map(tooLarge -> describe(tooLarge) + ". Lower other reserves");
+                        .map(tooLarge -> formatReserveTooLarge(tooLarge) + ". Lower other reserves");
         return problem.map(text -> "topic " + deleted.name() + " cannot be restored, because " + text
                 + ", or ask a user that may manage the cluster to restore the topic");
     }
 
-    private String describe(ReserveTooLarge problem) {
+    private String formatReserveTooLarge(ReserveTooLarge problem) {
         boolean pool = problem.namespace().isEmpty();
-        long withoutEffect = pool ? bytesAboveNamespaceLimits() : 0;
+        long withoutEffect = pool ? reservedBytesAboveNamespaceLimits() : 0;
         String limit = pool
                 ? "the reserve pool of broker group " + dependencies.groupName()
                 : "the reserve of namespace " + problem.namespace();
@@ -137,13 +138,13 @@ record TopicReserveAdmission(
                 + ByteSizes.format(Math.max(0, problem.limitBytes() - problem.bytesReservedByOtherTopics()));
     }
 
-    AdminStatus rejection(ReserveTooLarge problem) {
+    AdminStatus toRejectionStatus(ReserveTooLarge problem) {
         String raise = problem.namespace().isEmpty()
                 ? "enlarge the log: the pool is 10% of the log limit (raft.maxBytes), up to "
                         + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX)
                 : "run 'argosy namespace alter --reserve SIZE " + ShellQuoting.quoteLastArgument(problem.namespace())
                         + "'";
         return AdminResponses.failedPrecondition(
-                describe(problem) + ". Choose a smaller reserve, lower other reserves, or " + raise);
+                formatReserveTooLarge(problem) + ". Choose a smaller reserve, lower other reserves, or " + raise);
     }
 }

@@ -19,7 +19,7 @@ import java.util.Optional;
 record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
 
     /** Lists the open transactions. Only the leader knows their check counts, omitted if it does not respond. */
-    void list(ListTransactionsRequest request, AdminCall<ListTransactionsResponse> call) {
+    void listTransactions(ListTransactionsRequest request, AdminCall<ListTransactionsResponse> call) {
         int limit = AdminResponses.pageSize(request.getLimit());
         long nowMillis = clock.millis();
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
@@ -79,7 +79,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                                 dependencies.groupName(),
                                 half.topicId(),
                                 new Commit(),
-                                dependencies.state().pending().tickets().toClientTicket(half.ticket()),
+                                dependencies.state().pending().ticketNumbering().toClientTicket(half.ticket()),
                                 content.id())
                         .encode())
                 .build();
@@ -95,10 +95,10 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                                     + id.get().brokerGroup() + ": select that broker group with --broker-group"));
             return;
         }
-        call.runOnLeader(() -> endLocally(id.get(), request, call));
+        call.runOnLeader(() -> endLocalTransaction(id.get(), request, call));
     }
 
-    private void endLocally(
+    private void endLocalTransaction(
             RecallHandle id, FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
         dependencies
                 .leader()

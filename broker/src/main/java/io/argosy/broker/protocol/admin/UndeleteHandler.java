@@ -39,11 +39,11 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     private static final int LISTED_CONSUMERS_MAX = 10;
 
     /** Returns the name that the topic or consumer group will have once it is restored. */
-    static String newName(UndeleteRequest request) {
+    static String nameAfterUndelete(UndeleteRequest request) {
         return request.getNewName().isEmpty() ? request.getName() : request.getNewName();
     }
 
-    void list(ListDeletedRequest request, AdminCall<ListDeletedResponse> call) {
+    void listDeleted(ListDeletedRequest request, AdminCall<ListDeletedResponse> call) {
         AdminCaller operator = AdminCaller.current();
         int size = AdminResponses.pageSize(request.getLimit());
         List<DeletedInfo> found = (request.getGroups()
@@ -58,7 +58,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                 .build());
     }
 
-    private static boolean matches(ListDeletedRequest request, int id, String name) {
+    private static boolean matchesListRequest(ListDeletedRequest request, int id, String name) {
         return id > request.getAfterId()
                 && (request.getName().isEmpty() || request.getName().equals(name));
     }
@@ -67,14 +67,15 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         return dependencies
                 .topics()
                 .softDeletedTopics()
-                .filter(topic -> matches(request, topic.topicId(), topic.name()) && operator.canSeeTopic(topic.name()))
+                .filter(topic -> matchesListRequest(request, topic.topicId(), topic.name())
+                        && operator.canSeeTopic(topic.name()))
                 .sorted(Comparator.comparingInt(TopicView::topicId))
                 .map(topic -> DeletedInfo.newBuilder()
                         .setName(topic.name())
                         .setId(topic.topicId())
                         .setUntilMillis(topic.restorableUntilMillis())
                         .setMessages(new TopicAndGroupStatistics(dependencies)
-                                .ofTopic(topic)
+                                .topicStats(topic)
                                 .getMessages())
                         .addAllProgress(dependencies.state().consumerGroups().subscribers(topic.topicId()).stream()
                                 .map(Subscriber::group)
@@ -84,8 +85,9 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     private Stream<DeletedInfo> deletedGroups(ListDeletedRequest request, AdminCaller operator) {
-        return dependencies.state().consumerGroups().deleted().stream()
-                .filter(group -> matches(request, group.groupId(), group.name()) && operator.canSeeGroup(group.name()))
+        return dependencies.state().consumerGroups().deletedGroups().stream()
+                .filter(group -> matchesListRequest(request, group.groupId(), group.name())
+                        && operator.canSeeGroup(group.name()))
                 .map(group -> DeletedInfo.newBuilder()
                         .setName(group.name())
                         .setId(group.groupId())
@@ -106,7 +108,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     void undeleteTopic(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
-        String name = newName(request);
+        String name = nameAfterUndelete(request);
         if (call.rejectIfInvalid(ResourceNames.topicNameError(name))) {
             return;
         }
@@ -129,12 +131,12 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         SortedMap<String, SortedSet<String>> pulling = consumersThatCouldSkipMessages(deleted.get(), request);
         if (!pulling.isEmpty()) {
-            call.end(AdminResponses.failedPrecondition(
-                    "pull consumers or remoting consumers of topic " + name + " are connected: " + visibleName(pulling)
-                            + ". They would apply their current offsets to the restored topic and skip messages. Stop"
-                            + " these consumers first, and restart them after the restore. A killed consumer is"
-                            + " considered connected for 2 minutes. Alternatively, restore the deleted topic under"
-                            + " another name with --as"));
+            call.end(AdminResponses.failedPrecondition("pull consumers or remoting consumers of topic " + name
+                    + " are connected: " + formatConsumersVisibleToCaller(pulling)
+                    + ". They would apply their current offsets to the restored topic and skip messages. Stop"
+                    + " these consumers first, and restart them after the restore. A killed consumer is"
+                    + " considered connected for 2 minutes. Alternatively, restore the deleted topic under"
+                    + " another name with --as"));
         } else if (request.getDryRun()) {
             call.end(AdminResponses.OK);
         } else {
@@ -149,7 +151,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                             call.settingsChangeMillis(request.getChangedMillis(), now),
                             name),
                     Result.class,
-                    result -> response.setStatus(status(result, TOPIC_KIND, request))
+                    result -> response.setStatus(toAdminStatus(result, TOPIC_KIND, request))
                             .build());
         }
     }
@@ -171,7 +173,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
      */
     private SortedMap<String, SortedSet<String>> consumersThatCouldSkipMessages(
             TopicView old, UndeleteRequest request) {
-        String name = newName(request);
+        String name = nameAfterUndelete(request);
         Optional<TopicView> now = dependencies.topics().topic(name);
         List<TopicView> others = Stream.concat(
                         now.stream(),
@@ -195,7 +197,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                                         dependencies.state().consumerGroups().hasProgress(group, topic.topicId())));
     }
 
-    private static String visibleName(SortedMap<String, SortedSet<String>> consumers) {
+    private static String formatConsumersVisibleToCaller(SortedMap<String, SortedSet<String>> consumers) {
         AdminCaller operator = AdminCaller.current();
         List<String> named = consumers.entrySet().stream()
                 .filter(group -> operator.canSeeGroup(group.getKey()))
@@ -209,11 +211,11 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     void undeleteGroup(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
-        String name = newName(request);
+        String name = nameAfterUndelete(request);
         if (call.rejectIfInvalid(ResourceNames.groupNameError(name))) {
             return;
         }
-        if (dependencies.state().consumerGroups().deleted().stream()
+        if (dependencies.state().consumerGroups().deletedGroups().stream()
                 .noneMatch(group ->
                         group.groupId() == request.getId() && group.name().equals(request.getName()))) {
             call.end(okIfRestored(
@@ -233,7 +235,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                             undoAction(request),
                             outcome -> call.end(
                                     outcome instanceof Outcome.Done<?> done
-                                            ? status((Result) done.result(), GROUP_KIND, request)
+                                            ? toAdminStatus((Result) done.result(), GROUP_KIND, request)
                                             : AdminResponses.statusOfGroupChange(outcome, "argosy group list")));
         }
     }
@@ -267,14 +269,14 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         return idOfName.equals(Optional.of(request.getId())) ? AdminResponses.OK : notFound(kind, request.getName());
     }
 
-    private static AdminStatus status(Result result, String kind, UndeleteRequest request) {
+    private static AdminStatus toAdminStatus(Result result, String kind, UndeleteRequest request) {
         return switch (result) {
             case DONE -> AdminResponses.OK;
             case MISSING -> notFound(kind, request.getName());
             case NAME_TAKEN ->
                 AdminResponses.status(
                         AdminCode.ADMIN_CODE_ALREADY_EXISTS,
-                        "the name is taken by another " + kind + " " + newName(request)
+                        "the name is taken by another " + kind + " " + nameAfterUndelete(request)
                                 + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
                                 + " --as NAME to restore under another name");
         };

@@ -47,11 +47,11 @@ final class UndrainedDataScanner {
         state.settings()
                 .current()
                 .filter(settings -> settings.version().ownerGroup().equals(brokerGroup))
-                .ifPresent(home -> look.response.addLeft(remainingItem(Left.Kind.HOME)));
+                .ifPresent(home -> look.response.addLeft(newUndrainedItem(Left.Kind.HOME)));
         return look.response;
     }
 
-    private static Left.Builder remainingItem(Left.Kind kind) {
+    private static Left.Builder newUndrainedItem(Left.Kind kind) {
         return Left.newBuilder().setKind(kind);
     }
 
@@ -60,7 +60,7 @@ final class UndrainedDataScanner {
         Map<Integer, SortedMap<String, Long>> done = new HashMap<>();
         Map<Integer, long[]> stored = new HashMap<>();
         List<TopicView> topics = state.topics().all();
-        topics.forEach(topic -> stored.put(topic.topicId(), retainedCounts(topic)));
+        topics.forEach(topic -> stored.put(topic.topicId(), retainedMessagesPerQueue(topic)));
         for (String group : state.consumerGroups().groups()) {
             List<QueueView> progress =
                     state.consumerGroups().group(group).map(GroupView::queues).orElse(List.of());
@@ -95,11 +95,12 @@ final class UndrainedDataScanner {
                 .softDeletedTopics()
                 .forEach(topic -> response.addDeletedTopics(HeldTopic.newBuilder()
                         .setName(topic.name())
-                        .setMessages(Arrays.stream(retainedCounts(topic)).sum())));
+                        .setMessages(
+                                Arrays.stream(retainedMessagesPerQueue(topic)).sum())));
     }
 
     /** Returns the number of retained messages in each queue of the topic. */
-    private long[] retainedCounts(TopicView topic) {
+    private long[] retainedMessagesPerQueue(TopicView topic) {
         return IntStream.range(0, topic.queueCount())
                 .mapToLong(queueId -> {
                     long first = state.queues().minOffset(topic.topicId(), queueId);
@@ -119,14 +120,14 @@ final class UndrainedDataScanner {
             String group = name.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
             long sentBack = done.getOrDefault(ResourceNames.REDRIVE_PREFIX + group, 0L);
             done.remove(ResourceNames.REDRIVE_PREFIX + group);
-            addRemainingItem(remainingItem(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
+            addRemainingItem(newUndrainedItem(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
         } else if (done.isEmpty()) {
-            addRemainingItem(remainingItem(Left.Kind.UNREAD).setTopic(name), messages);
+            addRemainingItem(newUndrainedItem(Left.Kind.UNREAD).setTopic(name), messages);
         }
-        done.forEach((group, read) ->
-                addRemainingItem(remainingItem(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
+        done.forEach((group, read) -> addRemainingItem(
+                newUndrainedItem(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
         if (topic.isFifo()) {
-            response.addLeft(remainingItem(Left.Kind.FIFO_TOPIC).setTopic(name));
+            response.addLeft(newUndrainedItem(Left.Kind.FIFO_TOPIC).setTopic(name));
         }
         if (!ResourceNames.isDlqTopic(name) && !ResourceNames.isRetryTopic(name)) {
             response.addTopics(
@@ -146,8 +147,8 @@ final class UndrainedDataScanner {
         if (all == 0) {
             return;
         }
-        Left.Builder delayed = remainingItem(Left.Kind.DELAYED);
-        Left.Builder transactions = remainingItem(Left.Kind.TRANSACTIONS);
+        Left.Builder delayed = newUndrainedItem(Left.Kind.DELAYED);
+        Left.Builder transactions = newUndrainedItem(Left.Kind.TRANSACTIONS);
         int[] looks = {0};
         Predicate<PendingMessage> count = message -> {
             if (message.isPending() && state.topics().topic(message.topicId()).isPresent()) {

@@ -11,19 +11,19 @@ import io.argosy.proto.v1.TopicRisk;
 final class UnreadMessageReport {
 
     /** The most items in each list of losses or risks. */
-    private static final int ITEMS_MAX = 100;
+    private static final int ITEMS_PER_LIST_MAX = 100;
 
     private UnreadMessageReport() {}
 
     static void addTo(DescribeReplicaResponse.Builder response, LeaderWiring leader) {
         leader.deletionMonitor().losses().stream()
-                .limit(ITEMS_MAX)
+                .limit(ITEMS_PER_LIST_MAX)
                 .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup(loss.group())
                         .setTopic(loss.topic().name())
                         .setMessages(loss.messages())));
         leader.deletionMonitor().topicLosses().stream()
-                .limit(ITEMS_MAX)
+                .limit(ITEMS_PER_LIST_MAX)
                 .forEach(loss -> response.addDeletedWithoutGroup(
                         DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
         leader.gate()
@@ -33,16 +33,18 @@ final class UnreadMessageReport {
                         .setGroup(full.group().orElse(""))
                         .setIsShare(full.topic().reserveBytes() == 0)
                         .setReserveBytes(full.limitBytes())));
-        leader.topicsAtRisk().stream().limit(ITEMS_MAX).forEach(risk -> response.addTopicsAtRisk(describe(risk)));
+        leader.topicsAtRisk().stream()
+                .limit(ITEMS_PER_LIST_MAX)
+                .forEach(risk -> response.addTopicsAtRisk(toProto(risk)));
     }
 
-    private static TopicRisk describe(TopicAtRisk risk) {
+    private static TopicRisk toProto(TopicAtRisk risk) {
         return TopicRisk.newBuilder()
                 .setTopic(risk.topic().name())
                 .setGroup(risk.backlog().slowestGroup().orElse(""))
                 .setUnreadBytes(risk.backlog().unreadBytes())
                 .setShareBytes(risk.poolShareBytes())
-                .setIsProtected(risk.isProtected())
+                .setIsProtected(risk.isBacklogProtectedFromTrim())
                 .setConsequence(
                         switch (risk.consequence()) {
                             case DELETES_UNREAD -> TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD;

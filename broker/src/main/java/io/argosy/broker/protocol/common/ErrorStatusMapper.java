@@ -16,18 +16,18 @@ import java.util.stream.Collectors;
 /** Maps the errors of the broker API to RocketMQ's statuses, which the streaming protocol also uses. */
 public final class ErrorStatusMapper {
 
-    private static final Map<Code, ErrorCode> BY_CODE =
-            Arrays.stream(ErrorCode.values()).collect(Collectors.toMap(ErrorStatusMapper::code, code -> code));
+    private static final Map<Code, ErrorCode> ERROR_CODES_BY_ROCKETMQ_CODE = Arrays.stream(ErrorCode.values())
+            .collect(Collectors.toMap(ErrorStatusMapper::toRocketMqCode, code -> code));
 
     private ErrorStatusMapper() {}
 
     /** Every error code has a RocketMQ code of the same name. */
-    public static Code code(ErrorCode code) {
+    public static Code toRocketMqCode(ErrorCode code) {
         return Code.valueOf(code.name());
     }
 
     public static Status of(BrokerError error) {
-        return Statuses.of(code(error.code()), error.text());
+        return Statuses.of(toRocketMqCode(error.code()), error.text());
     }
 
     /**
@@ -41,6 +41,7 @@ public final class ErrorStatusMapper {
         }
 
         ErrorCode general = RemotingResponseCode.of(status) == ERROR ? ErrorCode.INTERNAL_ERROR : ErrorCode.BAD_REQUEST;
-        return Optional.of(new BrokerError(BY_CODE.getOrDefault(status.getCode(), general), status.getMessage()));
+        return Optional.of(new BrokerError(
+                ERROR_CODES_BY_ROCKETMQ_CODE.getOrDefault(status.getCode(), general), status.getMessage()));
     }
 }

@@ -37,7 +37,7 @@ public final class BrokerGroupConnections implements AutoCloseable {
     record Target(String group, String address) {}
 
     /** Returns the other connected broker groups, sorted. Any replica serves settings, so no leader is needed. */
-    List<Target> targets() {
+    List<Target> reachableOtherGroups() {
         return otherGroups.get().stream()
                 .flatMap(group -> address(group).map(address -> new Target(group.name(), address)).stream())
                 .toList();

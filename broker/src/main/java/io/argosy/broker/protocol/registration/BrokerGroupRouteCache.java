@@ -105,7 +105,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     public void start() {
         if (!nameServers.isEmpty()) {
-            var unused = thread.scheduleWithFixedDelay(this::fetch, 0, refreshInterval.toNanos(), TimeUnit.NANOSECONDS);
+            var unused = thread.scheduleWithFixedDelay(
+                    this::fetchRoutes, 0, refreshInterval.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
@@ -118,7 +119,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Returns the other broker groups that may store the cluster settings (users and permissions). Returns empty if
      * name servers are configured but none has responded yet.
      */
-    public Optional<List<BrokerGroup>> possibleSettingsSources() {
+    public Optional<List<BrokerGroup>> possibleClusterSettingsSources() {
         if (!loaded && !nameServers.isEmpty()) {
             return Optional.empty();
         }
@@ -157,7 +158,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Returns the IDs of this broker group's replicas that accept remoting clients, according to a name server. Returns
      * empty until the local replica is registered there.
      */
-    public Optional<Set<Integer>> remotingReplicas() {
+    public Optional<Set<Integer>> remotingEnabledReplicaIds() {
         return ownRoute.filter(group ->
                         group.replicas().stream().anyMatch(replica -> replica.id() == selfId && replica.connected()))
                 .map(group -> group.replicas().stream()
@@ -204,7 +205,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             refreshCallbacks.add(task);
             // The response to a request in flight may be too old, so the task then waits for the next request.
             if (!requestInFlight) {
-                fetch();
+                fetchRoutes();
             }
         });
     }
@@ -227,7 +228,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         // Determine which broker group may auto-create the topic. Clients are routed by the same rule (design decision
         // D18), so the topic is never created in two broker groups.
         List<BrokerGroup> all = new ArrayList<>(groups());
-        all.add(ownRoute.orElseGet(this::placeholderGroup));
+        all.add(ownRoute.orElseGet(this::placeholderForOwnGroup));
         return RouteEncoder.brokerGroupForNewTopic(topic, all)
                 .filter(group -> !group.name().equals(ownGroup))
                 .map(group ->
@@ -235,7 +236,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /** Describes this broker group with only this replica, until a name server reports the real one. */
-    private BrokerGroup placeholderGroup() {
+    private BrokerGroup placeholderForOwnGroup() {
         List<Replica> onlySelf = List.of(new Replica(selfId, "", 0, "", true));
         return new BrokerGroup(ownGroup, Optional.empty(), 0, Optional.empty(), onlySelf, Optional.of(1));
     }
@@ -256,7 +257,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     // The methods below run on this class's thread.
 
-    private void fetch() {
+    private void fetchRoutes() {
         if (requestInFlight) {
             return;
         }
@@ -275,7 +276,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     }
                     answered.forEach(BrokerGroupRouteCache::runCallback);
                     if (!refreshCallbacks.isEmpty()) {
-                        fetch();
+                        fetchRoutes();
                     }
                 }));
     }
@@ -291,7 +292,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     private void retryFetch() {
         refreshPending = false;
-        fetch();
+        fetchRoutes();
     }
 
     private DescribeRoutesRequest buildRoutesRequest() {
@@ -368,7 +369,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         AutoCreate create = view.getAutoCreate();
         return new BrokerGroup(
                 view.getName(),
-                uuid(view.getGroupUuid()),
+                parseUuid(view.getGroupUuid()),
                 view.getTerm(),
                 view.getLeaderId() == 0 ? Optional.empty() : Optional.of(view.getLeaderId()),
                 view.getReplicasList().stream()
@@ -378,7 +379,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 view.getLeaving());
     }
 
-    private static Optional<UUID> uuid(ByteString bytes) {
+    private static Optional<UUID> parseUuid(ByteString bytes) {
         if (bytes.size() != 2 * Long.BYTES) {
             return Optional.empty();
         }

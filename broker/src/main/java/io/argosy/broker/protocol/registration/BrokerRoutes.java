@@ -32,7 +32,7 @@ public record BrokerRoutes(
         implements RouteSource {
 
     @Override
-    public List<BrokerGroup> routedGroupNames() {
+    public List<BrokerGroup> allBrokerGroups() {
         View view = leadership.view();
         return List.of(new BrokerGroup(
                 groupName,
@@ -63,10 +63,10 @@ public record BrokerRoutes(
     }
 
     @Override
-    public List<TopicQueues> placements(String topic) {
+    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
         return topics.topic(topic)
                 .map(view -> List.of(new TopicQueues(
-                        routedGroupNames().get(0),
+                        allBrokerGroups().get(0),
                         view.queueCount(),
                         view.isFifo()
                                 ? List.of(MessageType.FIFO)

@@ -14,16 +14,16 @@ import java.util.stream.Stream;
 public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remoteRoutes) implements RouteSource {
 
     @Override
-    public List<BrokerGroup> routedGroupNames() {
-        return Stream.concat(localGroups().stream(), remoteRoutes.groups().stream())
+    public List<BrokerGroup> allBrokerGroups() {
+        return Stream.concat(localBrokerGroups().stream(), remoteRoutes.groups().stream())
                 .sorted(Comparator.comparing(BrokerGroup::name))
                 .toList();
     }
 
     @Override
-    public List<BrokerGroup> localGroups() {
-        return localRoutes.routedGroupNames().stream()
-                .map(this::withAvailability)
+    public List<BrokerGroup> localBrokerGroups() {
+        return localRoutes.allBrokerGroups().stream()
+                .map(this::assumeAvailableDuringElection)
                 .toList();
     }
 
@@ -31,7 +31,7 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
      * Treats this broker group as available even while it has no leader, unless a name server says otherwise. A replica
      * alone cannot tell a brief election from the loss of its majority.
      */
-    private BrokerGroup withAvailability(BrokerGroup group) {
+    private BrokerGroup assumeAvailableDuringElection(BrokerGroup group) {
         return !group.available()
                         && remoteRoutes.ownRoute().map(BrokerGroup::available).orElse(true)
                 ? group.asAvailable()
@@ -39,7 +39,7 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
     }
 
     @Override
-    public List<BrokerGroup> otherGroups() {
+    public List<BrokerGroup> remoteBrokerGroups() {
         return remoteRoutes.groups();
     }
 
@@ -55,7 +55,7 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
 
     @Override
     public void runWhenRouteIsFresh(String topic, Runnable callback) {
-        if (placements(topic).isEmpty()) {
+        if (queuesPerBrokerGroup(topic).isEmpty()) {
             remoteRoutes.refresh(callback);
         } else {
             callback.run();
@@ -69,10 +69,13 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
     }
 
     @Override
-    public List<TopicQueues> placements(String topic) {
-        Stream<TopicQueues> here = localRoutes.placements(topic).stream()
+    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
+        Stream<TopicQueues> here = localRoutes.queuesPerBrokerGroup(topic).stream()
                 .map(place -> new TopicQueues(
-                        withAvailability(place.group()), place.queueCount(), place.acceptTypes(), place.permission()));
+                        assumeAvailableDuringElection(place.group()),
+                        place.queueCount(),
+                        place.acceptTypes(),
+                        place.permission()));
         return Stream.concat(here, remoteRoutes.placements(topic).stream())
                 .sorted(Comparator.comparing(place -> place.group().name()))
                 .toList();

@@ -27,7 +27,7 @@ public final class ClusterSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(ClusterSettingsSync.class);
 
     /** One poll in this many goes to a non-owner of the settings, in rotation, to discover a change of owner. */
-    private static final int NON_OWNER_POLL_PERIOD = 5;
+    private static final int POLL_NON_OWNER_GROUP_EVERY_N = 5;
 
     private final LeaderWiring leader;
     private final ClusterSettingsApplier settings;
@@ -53,13 +53,13 @@ public final class ClusterSettingsSync {
     /** Asks one other broker group for newer cluster settings. Call it about twice a second, from one thread. */
     public void poll() {
         startupGate.poll();
-        List<Target> others = connections.targets();
+        List<Target> others = connections.reachableOtherGroups();
         if (others.isEmpty()
                 || !(shouldSync() || !startupGate.isOpen())
                 || !requestInFlight.compareAndSet(false, true)) {
             return;
         }
-        fetch(nextTarget(others).address());
+        fetchSettings(nextGroupToPoll(others).address());
     }
 
     private boolean shouldSync() {
@@ -67,11 +67,12 @@ public final class ClusterSettingsSync {
                 && leader.state().features().isOn(Feature.CLUSTER_SETTINGS);
     }
 
-    private Target nextTarget(List<Target> others) {
+    private Target nextGroupToPoll(List<Target> others) {
         roundRobinIndex++;
         Target inTurn = others.get(Math.floorMod(
-                startupGate.isOpen() ? roundRobinIndex / NON_OWNER_POLL_PERIOD : roundRobinIndex, others.size()));
-        return roundRobinIndex % NON_OWNER_POLL_PERIOD == 0
+                startupGate.isOpen() ? roundRobinIndex / POLL_NON_OWNER_GROUP_EVERY_N : roundRobinIndex,
+                others.size()));
+        return roundRobinIndex % POLL_NON_OWNER_GROUP_EVERY_N == 0
                 ? inTurn
                 : settings.current()
                         .flatMap(own -> others.stream()
@@ -81,7 +82,7 @@ public final class ClusterSettingsSync {
                         .orElse(inTurn);
     }
 
-    private void fetch(String address) {
+    private void fetchSettings(String address) {
         DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
         settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
         var unused = connections

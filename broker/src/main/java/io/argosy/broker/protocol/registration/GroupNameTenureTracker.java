@@ -31,10 +31,10 @@ import org.slf4j.LoggerFactory;
 public final class GroupNameTenureTracker {
 
     /** A broker group loses its claim to its name at a name server if it has not registered there for this long. */
-    static final Duration CLAIM_EXPIRY = Duration.ofDays(1);
+    static final Duration NAME_CLAIM_EXPIRY = Duration.ofDays(1);
 
     /** A gap this long between registrations, normally a second apart, does not count toward the name's tenure. */
-    private static final long OUTAGE_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long OUTAGE_THRESHOLD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SAVE_INTERVAL_SECONDS = TimeUnit.HOURS.toSeconds(1);
 
@@ -43,7 +43,7 @@ public final class GroupNameTenureTracker {
     private final Path file;
     private final LongSupplier nanoClock;
     private final InstantSource clock;
-    private final Map<String, RegistrationAge> agesByNameServer = new TreeMap<>();
+    private final Map<String, RegistrationAge> registrationAgesByNameServer = new TreeMap<>();
     private boolean saveFailed;
 
     private static final class RegistrationAge {
@@ -94,32 +94,32 @@ public final class GroupNameTenureTracker {
                 UUID.fromString(words[1]), TimeUnit.SECONDS.toNanos(Long.parseLong(words[2])), nanoClock.getAsLong());
         held.persistedSeconds = held.seconds();
         held.acceptedEpochSecond = Long.parseLong(words[3]);
-        agesByNameServer.put(words[0], held);
+        registrationAgesByNameServer.put(words[0], held);
     }
 
     /** Returns 0 if the broker group was not registered with the name server within the last day. */
     long registrationAgeSeconds(HostPort nameServer, UUID group) {
-        RegistrationAge held = agesByNameServer.get(nameServer.toString());
+        RegistrationAge held = registrationAgesByNameServer.get(nameServer.toString());
         if (held == null || !held.group.equals(group)) {
             return 0;
         }
         long agoSeconds = clock.instant().getEpochSecond() - held.acceptedEpochSecond;
-        return agoSeconds < CLAIM_EXPIRY.toSeconds() ? held.seconds() : 0;
+        return agoSeconds < NAME_CLAIM_EXPIRY.toSeconds() ? held.seconds() : 0;
     }
 
     /** Records that the name server has just accepted the broker group's registration. */
     void onRegistrationAccepted(HostPort nameServer, UUID group) {
         long nowNanos = nanoClock.getAsLong();
         boolean continues = registrationAgeSeconds(nameServer, group) > 0;
-        RegistrationAge held = agesByNameServer.get(nameServer.toString());
+        RegistrationAge held = registrationAgesByNameServer.get(nameServer.toString());
         if (held == null || !continues) {
             // Count the name as held for one second already, because 0 means that the broker group was never
             // registered.
             held = new RegistrationAge(group, TimeUnit.SECONDS.toNanos(1), nowNanos);
-            agesByNameServer.put(nameServer.toString(), held);
+            registrationAgesByNameServer.put(nameServer.toString(), held);
         }
         long passedNanos = nowNanos - held.lastAcceptedNanos;
-        held.nanos += passedNanos < OUTAGE_GAP_NANOS ? passedNanos : 0;
+        held.nanos += passedNanos < OUTAGE_THRESHOLD_NANOS ? passedNanos : 0;
         held.lastAcceptedNanos = nowNanos;
         held.acceptedEpochSecond = clock.instant().getEpochSecond();
         if (held.seconds() >= Math.min(2 * held.persistedSeconds, held.persistedSeconds + SAVE_INTERVAL_SECONDS)) {
@@ -133,7 +133,7 @@ public final class GroupNameTenureTracker {
      */
     private void save() {
         List<String> lines = new ArrayList<>();
-        agesByNameServer.forEach((address, held) -> {
+        registrationAgesByNameServer.forEach((address, held) -> {
             held.persistedSeconds = held.seconds();
             lines.add(address + " " + held.group + " " + held.persistedSeconds + " " + held.acceptedEpochSecond);
         });

@@ -35,12 +35,12 @@ final class NameServerLink {
     private static final int ACK_BYTES_MAX = 1 << 20;
 
     /** The number of unacknowledged registration updates after which the name server counts as unresponsive. */
-    private static final int IN_FLIGHT_MAX = 30;
+    private static final int UNACKED_UPDATES_MAX = 30;
 
     private final HostPort address;
     private final PeerProver prover;
     private final Executor executor;
-    private final Supplier<Optional<RegistrationUpdate>> fullState;
+    private final Supplier<Optional<RegistrationUpdate>> fullRegistration;
     private final Runnable onRegistrationAccepted;
 
     private Optional<ConnectionAttempt> attempt = Optional.empty();
@@ -57,12 +57,12 @@ final class NameServerLink {
             HostPort address,
             PeerProver prover,
             Executor executor,
-            Supplier<Optional<RegistrationUpdate>> fullState,
+            Supplier<Optional<RegistrationUpdate>> fullRegistration,
             Runnable onRegistrationAccepted) {
         this.address = address;
         this.prover = prover;
         this.executor = executor;
-        this.fullState = fullState;
+        this.fullRegistration = fullRegistration;
         this.onRegistrationAccepted = onRegistrationAccepted;
         this.state = new NameServerState(address, UNREACHABLE, "not contacted yet");
     }
@@ -100,7 +100,7 @@ final class NameServerLink {
      */
     void sendChanges(TopicChangeHistory history, GroupFence fence) {
         attempt.filter(current -> current.versionsInFlight.isEmpty())
-                .ifPresent(current -> current.reportChanges(history, fence));
+                .ifPresent(current -> current.sendUnsentChanges(history, fence));
     }
 
     /** Makes the next registration update contain all topics and replicas, instead of only the changes. */
@@ -157,7 +157,7 @@ final class NameServerLink {
         void open() {
             if (isCurrentAttempt()) {
                 stream = Optional.of(RegistrationGrpc.newStub(channel).register(this));
-                sendFullState();
+                sendFullRegistration();
             }
         }
 
@@ -165,13 +165,13 @@ final class NameServerLink {
             if (stream.isEmpty()) {
                 return;
             }
-            if (versionsInFlight.size() >= IN_FLIGHT_MAX) {
+            if (versionsInFlight.size() >= UNACKED_UPDATES_MAX) {
                 onStreamError(Status.DEADLINE_EXCEEDED
                         .withDescription(versionsInFlight.size() + " updates without a response")
                         .asRuntimeException());
                 return;
             }
-            if (!reportChanges(history, fence)) {
+            if (!sendUnsentChanges(history, fence)) {
                 send(RegistrationUpdate.newBuilder()
                         .setHeartbeat(RegistrationHeartbeat.newBuilder()
                                 .setFence(fence)
@@ -181,13 +181,13 @@ final class NameServerLink {
         }
 
         /** Sends the unsent registration changes, and returns whether there were any. */
-        boolean reportChanges(TopicChangeHistory history, GroupFence fence) {
+        boolean sendUnsentChanges(TopicChangeHistory history, GroupFence fence) {
             if (stream.isEmpty() || !(needsFullUpdate || history.hasNewerThan(sentVersion))) {
                 return false;
             }
             Optional<Delta> delta = needsFullUpdate ? Optional.empty() : history.changesSince(sentVersion, fence);
             if (delta.isEmpty()) {
-                sendFullState();
+                sendFullRegistration();
                 return true;
             }
             sentVersion = delta.get().getTopicsVersion();
@@ -207,7 +207,7 @@ final class NameServerLink {
             } else if (!ack.getOk()) {
                 reportFailure(RegistrationStatus.REFUSED, "rejected: " + ack.getReason());
             } else if (ack.getSendFull()) {
-                sendFullState();
+                sendFullRegistration();
             } else {
                 acknowledgedVersion = version;
                 onRegistrationAccepted.run();
@@ -255,8 +255,8 @@ final class NameServerLink {
             return attempt.isPresent() && attempt.get() == this;
         }
 
-        private void sendFullState() {
-            fullState.get().ifPresent(full -> {
+        private void sendFullRegistration() {
+            fullRegistration.get().ifPresent(full -> {
                 sentVersion = full.getFull().getTopicsVersion();
                 needsFullUpdate = false;
                 send(full);

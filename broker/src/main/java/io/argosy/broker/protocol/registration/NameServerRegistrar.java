@@ -41,14 +41,14 @@ public final class NameServerRegistrar implements AutoCloseable {
     private final RegistrarConfig config;
     private final TopicCatalog topics;
     private final Supplier<SeparateNamespaces> namespaces;
-    private final Supplier<List<GroupRetries>> retries;
+    private final Supplier<List<GroupRetries>> groupRetryPolicies;
     private final Supplier<Optional<ReportedRaftState>> raftState;
     private final Supplier<List<ReplicaAddress>> replicas;
-    private final GroupNameTenureTracker tenure;
+    private final GroupNameTenureTracker groupNameTenureTracker;
     private List<ReplicaAddress> sentReplicas = List.of();
     private List<GroupRetries> sentRetryPolicies = List.of();
     private boolean registering;
-    private volatile boolean everAccepted;
+    private volatile boolean registrationEverAccepted;
     private final ScheduledThreadPoolExecutor thread;
     private final List<NameServerLink> links;
     private final TopicChangeHistory history = new TopicChangeHistory();
@@ -63,10 +63,10 @@ public final class NameServerRegistrar implements AutoCloseable {
      *
      * @param replicas the client and admin addresses of all replicas of the broker group, including this one
      * @param namespaces the client namespaces that the cluster isolates
-     * @param retries the consumer groups that have their own retry policies
+     * @param groupRetryPolicies the consumer groups that have their own retry policies
      * @param raftState this replica's current Raft state; empty until the Raft group is bootstrapped, and nothing is
      *     registered until then
-     * @param tenure how long the broker group has been registered with each name server; owned by this registrar from now
+     * @param groupNameTenureTracker how long the broker group has been registered with each name server; owned by this registrar from now
      *     on
      */
     public NameServerRegistrar(
@@ -74,22 +74,22 @@ public final class NameServerRegistrar implements AutoCloseable {
             Supplier<List<ReplicaAddress>> replicas,
             TopicCatalog topics,
             Supplier<SeparateNamespaces> namespaces,
-            Supplier<List<GroupRetries>> retries,
+            Supplier<List<GroupRetries>> groupRetryPolicies,
             Supplier<Optional<ReportedRaftState>> raftState,
-            GroupNameTenureTracker tenure,
+            GroupNameTenureTracker groupNameTenureTracker,
             PeerProver prover) {
-        this.tenure = tenure;
+        this.groupNameTenureTracker = groupNameTenureTracker;
         this.replicas = replicas;
         this.config = config;
         this.topics = topics;
         this.namespaces = namespaces;
-        this.retries = retries;
+        this.groupRetryPolicies = groupRetryPolicies;
         this.raftState = raftState;
         this.thread = new ScheduledThreadPoolExecutor(
                 1, DaemonThreads.named("registrar-" + config.selfId()), new ThreadPoolExecutor.DiscardPolicy());
         this.links = config.nameServers().stream()
                 .map(address -> new NameServerLink(
-                        address, prover, thread, () -> fullState(address), () -> onAccepted(address)))
+                        address, prover, thread, () -> buildFullRegistration(address), () -> onAccepted(address)))
                 .toList();
     }
 
@@ -99,18 +99,18 @@ public final class NameServerRegistrar implements AutoCloseable {
         var unused = thread.scheduleWithFixedDelay(
                 this::heartbeat, 0, config.heartbeatInterval().toNanos(), TimeUnit.NANOSECONDS);
         var unusedToo = thread.scheduleWithFixedDelay(
-                this::poll, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                this::sendHeartbeatIfChanged, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Sends an early heartbeat if the membership, addresses or retry policies changed; they have no listeners. */
-    private void poll() {
-        if (raftState.get().isPresent() != registering || (registering && hasChanged())) {
+    private void sendHeartbeatIfChanged() {
+        if (raftState.get().isPresent() != registering || (registering && replicasOrRetryPoliciesChanged())) {
             heartbeat();
         }
     }
 
-    private boolean hasChanged() {
-        return !replicas.get().equals(sentReplicas) || !retries.get().equals(sentRetryPolicies);
+    private boolean replicasOrRetryPoliciesChanged() {
+        return !replicas.get().equals(sentReplicas) || !groupRetryPolicies.get().equals(sentRetryPolicies);
     }
 
     /** Notifies the name servers immediately that this replica's role or term has changed. Callable from any thread. */
@@ -122,7 +122,7 @@ public final class NameServerRegistrar implements AutoCloseable {
      * Sends a complete registration to all name servers immediately. It is used for changes that an incremental update
      * cannot carry, such as those to namespaces or to the broker group's drain state. Callable from any thread.
      */
-    public void sendFullState() {
+    public void sendFullRegistration() {
         thread.execute(() -> {
             links.forEach(NameServerLink::requestFullUpdate);
             heartbeat();
@@ -217,12 +217,12 @@ public final class NameServerRegistrar implements AutoCloseable {
      * accepted it, so that a later rejection does not stop a serving replica.
      */
     public Optional<String> startupRejectionReason() {
-        return everAccepted ? Optional.empty() : rejectionReason();
+        return registrationEverAccepted ? Optional.empty() : rejectionReason();
     }
 
     private void onAccepted(HostPort nameServer) {
-        everAccepted = true;
-        raftState.get().ifPresent(now -> tenure.onRegistrationAccepted(nameServer, now.groupUuid()));
+        registrationEverAccepted = true;
+        raftState.get().ifPresent(now -> groupNameTenureTracker.onRegistrationAccepted(nameServer, now.groupUuid()));
         // Send the topic changes that were held back while the update was in flight.
         sendChanges();
     }
@@ -259,9 +259,9 @@ public final class NameServerRegistrar implements AutoCloseable {
         Optional<ReportedRaftState> now = raftState.get();
         registering = now.isPresent();
         if (now.isPresent()) {
-            if (hasChanged()) {
+            if (replicasOrRetryPoliciesChanged()) {
                 sentReplicas = replicas.get();
-                sentRetryPolicies = retries.get();
+                sentRetryPolicies = groupRetryPolicies.get();
                 links.forEach(NameServerLink::requestFullUpdate);
             }
             links.forEach(link -> link.heartbeat(history, now.get().toGroupFence(config.selfId())));
@@ -284,7 +284,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /** Reads the version before the topic list, so a concurrent change is never missed, only harmlessly resent. */
-    private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
+    private Optional<RegistrationUpdate> buildFullRegistration(HostPort nameServer) {
         long version = topics.version();
         return raftState
                 .get()
@@ -292,7 +292,8 @@ public final class NameServerRegistrar implements AutoCloseable {
                         .setFull(FullState.newBuilder()
                                 .setReplicaId(config.selfId())
                                 .setIncarnation(config.incarnation())
-                                .setHeldSeconds(tenure.registrationAgeSeconds(nameServer, now.groupUuid()))
+                                .setHeldSeconds(
+                                        groupNameTenureTracker.registrationAgeSeconds(nameServer, now.groupUuid()))
                                 .setFence(now.toGroupFence(config.selfId()))
                                 .addAllReplicas(replicas.get())
                                 .setTopicsVersion(version)
@@ -303,7 +304,7 @@ public final class NameServerRegistrar implements AutoCloseable {
                                 .setGone(topics.brokerGroupStage() == BrokerGroupStage.GONE)
                                 .setReplacedGroupUuid(now.replacedGroupUuid())
                                 .setNamespaces(namespaces.get())
-                                .addAllRetries(retries.get())
+                                .addAllRetries(groupRetryPolicies.get())
                                 .setAutoCreate(AutoCreate.newBuilder()
                                         .setEnabled(config.autoCreate().enabled())
                                         .setQueueCount(config.autoCreate().queueCount())))

@@ -21,7 +21,7 @@ public final class SettingsSyncStartupGate {
     private static final Logger log = LoggerFactory.getLogger(SettingsSyncStartupGate.class);
 
     /** The polls without cluster settings before a warning is logged: 30 seconds at two polls a second. */
-    static final int POLLS_MAX = 60;
+    static final int POLLS_BEFORE_WARNING = 60;
 
     private final ClusterSettingsApplier settings;
     private final TopicCatalog topics;
@@ -79,14 +79,14 @@ public final class SettingsSyncStartupGate {
 
     /** Warns if clients have been rejected for too long. Call it about twice a second, from one thread. */
     void poll() {
-        if (!isOpen() && ++pollCount == POLLS_MAX) {
+        if (!isOpen() && ++pollCount == POLLS_BEFORE_WARNING) {
             log.warn("{}", clientRejectionReason());
         }
     }
 
     /** Returns why clients are still rejected and the fix; empty if they are not, or in the first 30 seconds. */
     public Optional<String> stillClosedWarning() {
-        return isOpen() || pollCount < POLLS_MAX ? Optional.empty() : Optional.of(clientRejectionReason());
+        return isOpen() || pollCount < POLLS_BEFORE_WARNING ? Optional.empty() : Optional.of(clientRejectionReason());
     }
 
     private String clientRejectionReason() {

@@ -27,7 +27,7 @@ public final class TopicAndGroupSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
 
     /** After this many polls (10 s at two a second), a new broker accepts clients and copies the settings later. */
-    private static final int POLLS_MAX = 20;
+    private static final int STARTUP_WAIT_POLLS_MAX = 20;
 
     private final SettingsSynchronizer synchronizer;
     private final BooleanSupplier enabled;
@@ -37,7 +37,7 @@ public final class TopicAndGroupSettingsSync {
     private final InstantSource clock;
 
     /** The polled replicas, by admin address. */
-    private final Map<String, SourceReplica> sources = new HashMap<>();
+    private final Map<String, SourceReplica> sourceReplicasByAddress = new HashMap<>();
 
     private int roundRobinIndex;
     private volatile boolean initialSyncDone;
@@ -73,7 +73,7 @@ public final class TopicAndGroupSettingsSync {
     }
 
     private List<String> sourceAddresses() {
-        return connections.targets().stream()
+        return connections.reachableOtherGroups().stream()
                 .map(BrokerGroupConnections.Target::address)
                 .toList();
     }
@@ -82,14 +82,15 @@ public final class TopicAndGroupSettingsSync {
     public void poll() {
         boolean isNew = !initialSyncDone && synchronizer.topics().version() == 0;
         List<String> addresses = enabled.getAsBoolean() || isNew ? sourceAddresses() : List.of();
-        sources.keySet().retainAll(addresses);
+        sourceReplicasByAddress.keySet().retainAll(addresses);
         if (addresses.isEmpty()) {
             return;
         }
-        if (++roundRobinIndex == POLLS_MAX) {
+        if (++roundRobinIndex == STARTUP_WAIT_POLLS_MAX) {
             initialSyncDone = true;
         }
-        sources.computeIfAbsent(addresses.get(Math.floorMod(roundRobinIndex, addresses.size())), SourceReplica::new)
+        sourceReplicasByAddress
+                .computeIfAbsent(addresses.get(Math.floorMod(roundRobinIndex, addresses.size())), SourceReplica::new)
                 .requestSettings();
     }
 

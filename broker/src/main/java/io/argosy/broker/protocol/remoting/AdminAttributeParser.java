@@ -62,7 +62,7 @@ final class AdminAttributeParser {
      *
      * @throws RejectedException if any attribute is unsupported
      */
-    static void checkGroup(Map<String, String> attributes) {
+    static void validateGroupAttributes(Map<String, String> attributes) {
         attributes.forEach(
                 (key, value) -> requireFixedValue(Attribute.parse(key + '=' + value), FIXED_GROUP_ATTRIBUTES));
     }

@@ -52,7 +52,7 @@ record AdminChangeHandler(
     void createOrAlterTopic(RemotingRequest request) {
         String name = request.stringField("topic");
         int queues = queueCount(request);
-        TopicPermission permission = permission((int) request.longFieldOr("perm", 6));
+        TopicPermission permission = permissionFromBits((int) request.longFieldOr("perm", 6));
         TopicType type = AdminAttributeParser.topicType(request.stringFieldOr("attributes", ""));
         var create = CreateTopicRequest.newBuilder()
                 .setName(name)
@@ -84,7 +84,7 @@ record AdminChangeHandler(
         return (int) read;
     }
 
-    private static TopicPermission permission(int bits) {
+    private static TopicPermission permissionFromBits(int bits) {
         return switch (bits & 6) {
             case 6 -> TopicPermission.TOPIC_PERMISSION_READ_WRITE;
             case 4 -> TopicPermission.TOPIC_PERMISSION_READ;
@@ -111,7 +111,8 @@ record AdminChangeHandler(
     /** RocketMQ's admin tools always send all settings, not only the changed ones. */
     void createOrConfigureGroup(RemotingRequest request) {
         RemotingJson settings = request.body();
-        AdminAttributeParser.checkGroup(settings.getObject("attributes").toStringMap());
+        AdminAttributeParser.validateGroupAttributes(
+                settings.getObject("attributes").toStringMap());
         int retries = (int) settings.getLong("retryMaxTimes");
         if (settings.text("retryQueueNums").isPresent() && settings.getLong("retryQueueNums") < 1) {
             throw invalidRequestError(
@@ -178,7 +179,7 @@ record AdminChangeHandler(
         if (!seek.hasOffset() && request.stringFieldOr("isForce", "true").equals("false")) {
             seekBackwardOnly(request, seek);
         } else {
-            seek(request, seek, sought -> sendOffsets(request, sought));
+            seek(request, seek, sought -> respondWithResetOffsets(request, sought));
         }
     }
 
@@ -189,7 +190,7 @@ record AdminChangeHandler(
                     .filter(queue -> queue.getToOffset() < queue.getFromOffset())
                     .toList();
             if (back.size() == would.size()) {
-                seek(request, seek, sought -> sendOffsets(request, sought));
+                seek(request, seek, sought -> respondWithResetOffsets(request, sought));
             } else {
                 seekQueueByQueue(request, seek, back, 0);
             }
@@ -199,7 +200,7 @@ record AdminChangeHandler(
     private void seekQueueByQueue(
             RemotingRequest request, SeekGroupRequest.Builder seek, List<SoughtQueue> queues, int next) {
         if (next == queues.size()) {
-            sendOffsets(request, queues);
+            respondWithResetOffsets(request, queues);
         } else {
             seek.setQueueId(queues.get(next).getQueueId());
             seek(request, seek, sought -> seekQueueByQueue(request, seek, queues, next + 1));
@@ -211,7 +212,7 @@ record AdminChangeHandler(
         submitChange(request, method, seek.build(), ADMIN_CODE_OK, sought -> callback.accept(sought.getQueuesList()));
     }
 
-    private void sendOffsets(RemotingRequest request, List<SoughtQueue> queues) {
+    private void respondWithResetOffsets(RemotingRequest request, List<SoughtQueue> queues) {
         String topic = request.stringField("topic");
         Map<Integer, Long> offsets = new TreeMap<>();
         queues.forEach(queue -> offsets.put(queue.getQueueId(), queue.getToOffset()));
@@ -228,7 +229,7 @@ record AdminChangeHandler(
     private static <Q extends Message, A extends Message> void submitChange(
             RemotingRequest request, MethodDescriptor<Q, A> method, Q question, AdminCode also, Consumer<A> done) {
 
-        AdminQueryHandler.callAdmin(request, method, question, response -> {
+        AdminQueryHandler.callAdminRpc(request, method, question, response -> {
             // Read the status by field name, which works because every response type of the admin service has a
             // "status" field.
             var how = (AdminStatus)

@@ -104,7 +104,7 @@ record AdminClientInfoHandler(
             RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> callback) {
         var query = ListClientsRequest.newBuilder().setGroup(group);
         List<ClientInfo> found = new ArrayList<>();
-        AdminQueryHandler.callPaged(
+        AdminQueryHandler.callPagedAdminRpc(
                 request, getListClientsMethod(), query::build, () -> callback.accept(found), page -> {
                     if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                         throw new RejectedException(
@@ -136,7 +136,7 @@ record AdminClientInfoHandler(
         findConsumer(request, member -> {
             String id = request.stringField("clientId");
             var fields = Map.of("consumerGroup", member.group, "clientId", id, "jstackEnable", String.valueOf(threads));
-            forward(request, member, fields, ByteString.EMPTY);
+            forwardToConsumer(request, member, fields, ByteString.EMPTY);
         });
     }
 
@@ -145,7 +145,7 @@ record AdminClientInfoHandler(
         checkManagePermission(request, "redeliver messages");
         String id = request.stringField("msgId");
         OffsetMessageIds.Location location = searchHandler
-                .locate(request, id)
+                .decodeOffsetId(request, id)
                 .orElseThrow(() -> RemotingResponseCode.invalidRequestError("no message has the offset id " + id));
         String topic = location.topic();
         findConsumer(request, member -> {
@@ -156,14 +156,14 @@ record AdminClientInfoHandler(
                         "the consumer's user '" + user + "' lacks the permission to subscribe topic:"
                                 + request.stringFieldOr("topic", "(that of the message)"));
             }
-            searchHandler.findAt(request, topic, location.position(), found -> {
+            searchHandler.findAtQueueOffset(request, topic, location.position(), found -> {
                 if (found.isEmpty()) {
                     request.respond(RemotingResponseCode.NOT_FOUND, "no such message is stored");
                 } else {
                     audit.recordRedelivery(
                             request, request.namespacedName(topic), request.stringField("consumerGroup"));
                     var fields = Map.of("consumerGroup", member.group, "brokerName", adminQueries.brokerName());
-                    forward(request, member, fields, searchHandler.encode(request, topic, found.get(0)));
+                    forwardToConsumer(request, member, fields, searchHandler.encode(request, topic, found.get(0)));
                 }
             });
         });
@@ -202,7 +202,8 @@ record AdminClientInfoHandler(
                 .findFirst();
     }
 
-    private static void forward(RemotingRequest request, Member member, Map<String, String> fields, ByteString body) {
+    private static void forwardToConsumer(
+            RemotingRequest request, Member member, Map<String, String> fields, ByteString body) {
         if (!member.sessions.connection.isWritable()) {
             request.respond(RemotingResponseCode.BUSY, "the consumer has not read earlier responses, try again");
             return;

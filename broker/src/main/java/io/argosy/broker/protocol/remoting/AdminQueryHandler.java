@@ -162,7 +162,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
 
     static void describeTopic(RemotingRequest request, String topic, Consumer<DescribeTopicResponse> callback) {
         var query = DescribeTopicRequest.newBuilder().setName(topic).setWithUse(true);
-        callAdmin(request, AdminGrpc.getDescribeTopicMethod(), query.build(), described -> {
+        callAdminRpc(request, AdminGrpc.getDescribeTopicMethod(), query.build(), described -> {
             if (described.hasTopic()) {
                 callback.accept(described);
             } else {
@@ -175,7 +175,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
     /** The callback receives an empty response if the consumer group does not exist. */
     static void describeGroup(RemotingRequest request, String group, Consumer<DescribeGroupResponse> callback) {
         var query = DescribeGroupRequest.newBuilder().setName(group).build();
-        callAdmin(request, AdminGrpc.getDescribeGroupMethod(), query, callback);
+        callAdminRpc(request, AdminGrpc.getDescribeGroupMethod(), query, callback);
     }
 
     static void listTopicsAndGroups(
@@ -187,22 +187,24 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
     private static void listTopics(RemotingRequest request, boolean figures, Consumer<ListTopicsResponse> callback) {
         var query = ListTopicsRequest.newBuilder().setFigures(figures);
         var all = ListTopicsResponse.newBuilder();
-        callPaged(request, AdminGrpc.getListTopicsMethod(), query::build, () -> callback.accept(all.build()), page -> {
-            all.mergeFrom(page);
-            page.getTopicsList().forEach(topic -> query.setAfter(topic.getName()));
-            return page.getMore();
-        });
+        callPagedAdminRpc(
+                request, AdminGrpc.getListTopicsMethod(), query::build, () -> callback.accept(all.build()), page -> {
+                    all.mergeFrom(page);
+                    page.getTopicsList().forEach(topic -> query.setAfter(topic.getName()));
+                    return page.getMore();
+                });
     }
 
     /** Fetches and merges all pages of the consumer group list. */
     private static void listGroups(RemotingRequest request, boolean figures, Consumer<ListGroupsResponse> callback) {
         var query = ListGroupsRequest.newBuilder().setFigures(figures);
         var all = ListGroupsResponse.newBuilder();
-        callPaged(request, AdminGrpc.getListGroupsMethod(), query::build, () -> callback.accept(all.build()), page -> {
-            all.mergeFrom(page);
-            page.getGroupsList().forEach(query::setAfter);
-            return page.getMore();
-        });
+        callPagedAdminRpc(
+                request, AdminGrpc.getListGroupsMethod(), query::build, () -> callback.accept(all.build()), page -> {
+                    all.mergeFrom(page);
+                    page.getGroupsList().forEach(query::setAfter);
+                    return page.getMore();
+                });
     }
 
     /**
@@ -210,15 +212,15 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
      *
      * @param onPage consumes a page, advances the query past it, and returns whether another page follows
      */
-    static <Q extends MessageLite, A> void callPaged(
+    static <Q extends MessageLite, A> void callPagedAdminRpc(
             RemotingRequest request,
             MethodDescriptor<Q, A> method,
             Supplier<Q> query,
             Runnable onEnd,
             Predicate<A> onPage) {
-        callAdmin(request, method, query.get(), page -> {
+        callAdminRpc(request, method, query.get(), page -> {
             if (onPage.test(page)) {
-                callPaged(request, method, query, onEnd, onPage);
+                callPagedAdminRpc(request, method, query, onEnd, onPage);
             } else {
                 onEnd.run();
             }
@@ -226,7 +228,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
     }
 
     /** Calls a method of the admin service as the user of the request. */
-    static <Q extends MessageLite, A> void callAdmin(
+    static <Q extends MessageLite, A> void callAdminRpc(
             RemotingRequest request, MethodDescriptor<Q, A> method, Q question, Consumer<A> callback) {
         request.callGrpcMethod(method, request.clientId("tools"), question, TIMEOUT, callback);
     }
@@ -260,6 +262,9 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
 
     /** Returns the RocketMQ broker name that topic routes give for the queues of this replica. */
     String brokerName() {
-        return routes.localGroups().stream().findFirst().map(BrokerGroup::name).orElse("");
+        return routes.localBrokerGroups().stream()
+                .findFirst()
+                .map(BrokerGroup::name)
+                .orElse("");
     }
 }

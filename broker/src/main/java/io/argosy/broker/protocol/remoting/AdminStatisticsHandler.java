@@ -126,7 +126,7 @@ final class AdminStatisticsHandler {
     }
 
     private static void describeReplica(RemotingRequest request, Consumer<DescribeReplicaResponse> callback) {
-        AdminQueryHandler.callAdmin(
+        AdminQueryHandler.callAdminRpc(
                 request, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance(), callback);
     }
 
@@ -149,7 +149,7 @@ final class AdminStatisticsHandler {
                     request,
                     group,
                     topic,
-                    queues -> respondWithMessageRate(request, consumedHistory(group, topic, queues)));
+                    queues -> respondWithMessageRate(request, consumedCountHistory(group, topic, queues)));
         } else {
             request.respond(
                     RemotingResponseCode.ERROR, "Argosy does not count " + kind + " for tools: see its metrics");
@@ -176,7 +176,8 @@ final class AdminStatisticsHandler {
         String group = request.stringField("consumerGroup");
         String topic = request.stringFieldOr("topic", "");
         fetchQueueProgress(request, group, topic, queues -> {
-            String rate = formatDecimal(consumedHistory(group, topic, queues).perSecond());
+            String rate =
+                    formatDecimal(consumedCountHistory(group, topic, queues).perSecond());
             request.respondOk("{\"consumeTps\":" + rate + ",\"offsetTable\":{"
                     + RemotingJson.join(queues, this::queueProgressJson) + "}}");
         });
@@ -203,7 +204,8 @@ final class AdminStatisticsHandler {
                         .toList()));
     }
 
-    private MessageRateTracker.CounterHistory consumedHistory(String group, String topic, List<GroupQueueInfo> queues) {
+    private MessageRateTracker.CounterHistory consumedCountHistory(
+            String group, String topic, List<GroupQueueInfo> queues) {
         // Queries for consumer groups or topics that do not exist all share one rate counter. The number of counters is
         // limited, and such queries could otherwise evict the real ones.
         return recordSample(

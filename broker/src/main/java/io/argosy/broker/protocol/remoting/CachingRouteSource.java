@@ -5,7 +5,7 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * A route source that caches {@link #localGroups} for a few milliseconds. Every message ID that a remoting client gets
+ * A route source that caches {@link #localBrokerGroups} for a few milliseconds. Every message ID that a remoting client gets
  * contains the leader's address, and looking that address up for each ID would cost more than storing the message.
  * Thread-safe.
  */
@@ -25,24 +25,24 @@ final class CachingRouteSource implements RouteSource {
     }
 
     @Override
-    public List<BrokerGroup> localGroups() {
+    public List<BrokerGroup> localBrokerGroups() {
         Cached known = cached;
         long nowMillis = clock.millis();
         // Use the absolute age of the cached value, because the age is negative after the clock was set back.
         if (known.groups.isEmpty() || Math.abs(nowMillis - known.atMillis) > AGE_MILLIS_MAX) {
-            known = new Cached(source.localGroups(), nowMillis);
+            known = new Cached(source.localBrokerGroups(), nowMillis);
             cached = known;
         }
         return known.groups;
     }
 
     @Override
-    public List<BrokerGroup> routedGroupNames() {
-        return source.routedGroupNames();
+    public List<BrokerGroup> allBrokerGroups() {
+        return source.allBrokerGroups();
     }
 
     @Override
-    public List<TopicQueues> placements(String topic) {
-        return source.placements(topic);
+    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
+        return source.queuesPerBrokerGroup(topic);
     }
 }

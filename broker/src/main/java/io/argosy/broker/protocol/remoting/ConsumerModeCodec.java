@@ -28,9 +28,10 @@ final class ConsumerModeCodec {
     static ConsumerMode parse(RemotingJson consumer) {
         return ConsumerMode.newBuilder()
                 .setBroadcasting(
-                        enumName(consumer, "messageModel", MESSAGE_MODELS).equals(MESSAGE_MODELS.get(0)))
-                .setPulling(enumName(consumer, "consumeType", CONSUME_TYPES).equals(CONSUME_TYPES.get(0)))
-                .setStartPosition(enumName(consumer, "consumeFromWhere", START_POSITIONS))
+                        parseEnumName(consumer, "messageModel", MESSAGE_MODELS).equals(MESSAGE_MODELS.get(0)))
+                .setPulling(
+                        parseEnumName(consumer, "consumeType", CONSUME_TYPES).equals(CONSUME_TYPES.get(0)))
+                .setStartPosition(parseEnumName(consumer, "consumeFromWhere", START_POSITIONS))
                 .build();
     }
 
@@ -42,7 +43,7 @@ final class ConsumerModeCodec {
     }
 
     /** The field may hold the name or its index. Returns an empty string for a missing or unknown value. */
-    private static String enumName(RemotingJson consumer, String field, List<String> names) {
+    private static String parseEnumName(RemotingJson consumer, String field, List<String> names) {
         String value = consumer.text(field).orElse("");
         for (int i = 0; i < names.size(); i++) {
             if (value.equalsIgnoreCase(names.get(i)) || value.equals(Integer.toString(i))) {

@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
  * consumer commits its offset past that message. The broker therefore stores a delayed copy in the consumer group's
  * retry topic. After the last attempt, the copy goes to the dead-letter queue.
  */
-record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier senderIds) {
+record ConsumerSendBackHandler(OffsetMessageIds offsetMessageIds, InstantSource clock, LongSupplier dedupSenderIds) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -49,9 +49,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.stringFieldOr("originTopic", "");
         OffsetMessageIds.Location location =
-                ids.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notFoundError);
+                offsetMessageIds.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notFoundError);
         PullAndOffsetHandler.readMessage(request, group, location.topic(), location.position(), found -> {
-            Message message = found.filter(read -> matchesRequest(request, position, location.position(), read))
+            Message message = found.filter(read -> isRequestedMessage(request, position, location.position(), read))
                     .orElseThrow(ConsumerSendBackHandler::notFoundError);
             request.runLater(() -> scheduleRetry(request, group, location, message));
         });
@@ -68,7 +68,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * Some message IDs do not encode the topic, and the lookup then uses the topic in the request. The application may
      * have changed that topic, so the lookup can find a different message.
      */
-    private static boolean matchesRequest(
+    private static boolean isRequestedMessage(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
         String id = request.stringFieldOr("originMsgId", "");
         return read.getSystemProperties().getQueueOffset() == place.offset()
@@ -119,13 +119,14 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
 
     private void scheduleRetry(
             RemotingRequest request, String group, OffsetMessageIds.Location location, Message message) {
-        ClassicPart own = withOrigin(RemotingMessageProperties.of(message), location);
+        ClassicPart own = withOriginalLocation(RemotingMessageProperties.of(message), location);
         int level = (int) request.longFieldOr("delayLevel", 0);
         Optional<GroupRetrySettings> rules = RemotingClientSessions.of(request).retrySettingsOf(group);
         long asked = request.longFieldOr("maxReconsumeTimes", -1);
-        long retries = rules.flatMap(GroupRetrySettings::retries).orElse((int) (asked < 0 ? DEFAULT_RETRIES : asked));
+        long retries =
+                rules.flatMap(GroupRetrySettings::retriesMax).orElse((int) (asked < 0 ? DEFAULT_RETRIES : asked));
         ClassicPart.Builder part = own.toBuilder().setReconsumeTimes(own.getReconsumeTimes() + 1);
-        addIfAbsent(
+        addPropertyIfAbsent(
                 part,
                 RemotingProperties.ORIGIN_MESSAGE_ID,
                 message.getSystemProperties().getMessageId());
@@ -144,7 +145,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         SendRequestBuilder send = new SendRequestBuilder();
         send.add(copyMessageForTopic(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
         RemotingApiCall call = new RemotingApiCall(request, group, TIMEOUT);
-        call.invoke(BrokerApi::send, send.build(senderIds.getAsLong()), result -> {
+        call.invoke(BrokerApi::send, send.build(dedupSenderIds.getAsLong()), result -> {
             result.messages().get(0).error().ifPresentOrElse(call.onError(), request::respondOk);
         });
     }
@@ -157,7 +158,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * stale topic is replaced. The exception is a message read from a dead-letter queue, because applications need its
      * original topic to resend it.
      */
-    private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
+    private static ClassicPart withOriginalLocation(ClassicPart part, OffsetMessageIds.Location location) {
         if (location.position().inRetryTopic()) {
             return part;
         }
@@ -169,11 +170,11 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 .filter(property -> !property.getName().equals(RemotingProperties.RETRY_TOPIC)
                         || ResourceNames.isDlqTopic(location.topic()))
                 .forEach(changed::addProperties);
-        addIfAbsent(changed, RemotingProperties.RETRY_TOPIC, location.topic());
+        addPropertyIfAbsent(changed, RemotingProperties.RETRY_TOPIC, location.topic());
         return changed.build();
     }
 
-    private static void addIfAbsent(ClassicPart.Builder part, String name, String value) {
+    private static void addPropertyIfAbsent(ClassicPart.Builder part, String name, String value) {
         if (part.getPropertiesList().stream()
                 .noneMatch(property -> property.getName().equals(name))) {
             part.addProperties(ClassicProperty.newBuilder().setName(name).setValue(value));
@@ -188,12 +189,12 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
             if (MessageAttributeRules.checkProperty(name, value).isEmpty()) {
                 copy.putUserProperties(name, value);
             } else {
-                addIfAbsent(part, name, value);
+                addPropertyIfAbsent(part, name, value);
             }
         });
         SystemProperties from = message.getSystemProperties();
         return RemotingMessageProperties.set(copy, part.build())
-                .setTopic(RemotingRequest.resource(topic))
+                .setTopic(RemotingRequest.toGrpcResource(topic))
                 .setSystemProperties(SystemProperties.newBuilder()
                         .setTag(from.getTag())
                         .addAllKeys(from.getKeysList())
@@ -219,12 +220,12 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 .orElse(topic);
         // Respond with the fields of a send response. The client may have issued this request as an ordinary send to
         // its retry topic, and then expects them.
-        String offsetId = ids.ofPendingMessage(request, 0).text();
+        String offsetId = offsetMessageIds.ofPendingMessage(request, 0).text();
         Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
         QueueName source = new QueueName(topic, part.getOriginQueueId());
         ByteBuffer bytes = ByteBuffer.wrap(message.toByteArray());
         CopyRequest copy = new CopyRequest(
-                group, source, part.getOriginOffset(), origin, bytes, attempts, reason, senderIds.getAsLong());
+                group, source, part.getOriginOffset(), origin, bytes, attempts, reason, dedupSenderIds.getAsLong());
         Consumer<BrokerError> onError =
                 error -> request.respond(RemotingApiCall.responseCode(error), error.text(), fields, ByteString.EMPTY);
         new RemotingApiCall(request, group, TIMEOUT, onError)
@@ -237,10 +238,10 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     /**
      * The retry settings that an operator configured for a consumer group.
      *
-     * @param retries the maximum number of retries; empty if each client decides
+     * @param retriesMax the maximum number of retries; empty if each client decides
      * @param delays the delay before each retry in milliseconds; empty to use RocketMQ's standard delays
      */
-    record GroupRetrySettings(Optional<Integer> retries, List<Long> delays) {
+    record GroupRetrySettings(Optional<Integer> retriesMax, List<Long> delays) {
 
         Optional<Long> delayMillis(int attempts) {
             return delays.isEmpty() ? Optional.empty() : Optional.of(delays.get(Math.min(attempts, delays.size() - 1)));

@@ -14,7 +14,7 @@ import java.util.Set;
  */
 final class DedupSenderIdAllocator {
 
-    private static final int IDS_MAX = 4096;
+    private static final int MESSAGE_IDS_PER_SENDER_MAX = 4096;
 
     private long lastId;
     private long currentSenderId;
@@ -34,7 +34,7 @@ final class DedupSenderIdAllocator {
     }
 
     synchronized long senderIdOf(List<String> messageIds) {
-        if (sentMessageIdHashes.size() >= IDS_MAX
+        if (sentMessageIdHashes.size() >= MESSAGE_IDS_PER_SENDER_MAX
                 || messageIds.stream().anyMatch(id -> sentMessageIdHashes.contains(id.hashCode()))) {
             currentSenderId = newId();
             sentMessageIdHashes = new HashSet<>();

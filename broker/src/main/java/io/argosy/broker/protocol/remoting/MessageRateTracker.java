@@ -19,26 +19,26 @@ final class MessageRateTracker {
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
 
     /** The number of hourly samples, enough to reach back to the start of yesterday. */
-    private static final int HOURS_MAX = 50;
+    private static final int HOURLY_SAMPLES_MAX = 50;
 
     /** The minimum interval for a rate. Admin tools query in bursts, which would give meaningless rates. */
-    private static final long INTERVAL_MILLIS = Duration.ofSeconds(10).toMillis();
+    private static final long RATE_WINDOW_MILLIS_MIN = Duration.ofSeconds(10).toMillis();
 
     private record Sample(long millis, long count) {}
 
     /** The history of each counter by name, least recently queried first. Guarded by itself. */
-    private final Map<String, CounterHistory> counts = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<String, CounterHistory> counterHistories = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Records the current value of the named counter, and returns its history. */
     CounterHistory recordSample(String name, long count, long nowMillis) {
         Sample now = new Sample(nowMillis, count);
-        synchronized (counts) {
-            CounterHistory known = counts.get(name);
+        synchronized (counterHistories) {
+            CounterHistory known = counterHistories.get(name);
             if (known == null || !known.append(now)) {
                 known = new CounterHistory(now);
-                counts.put(name, known);
-                if (counts.size() > COUNTERS_MAX) {
-                    counts.remove(counts.keySet().iterator().next());
+                counterHistories.put(name, known);
+                if (counterHistories.size() > COUNTERS_MAX) {
+                    counterHistories.remove(counterHistories.keySet().iterator().next());
                 }
             }
             return known;
@@ -53,16 +53,16 @@ final class MessageRateTracker {
 
         private Sample newest;
 
-        /** The sample from which the rate is computed, until {@code nextBaseline} is ten seconds old. */
-        private Sample baseline;
+        /** The sample from which the rate is computed, until {@code nextRateWindowStart} is ten seconds old. */
+        private Sample rateWindowStart;
 
-        private Sample nextBaseline;
+        private Sample nextRateWindowStart;
 
         private CounterHistory(Sample first) {
             hourlySamples.add(first);
             newest = first;
-            baseline = first;
-            nextBaseline = first;
+            rateWindowStart = first;
+            nextRateWindowStart = first;
         }
 
         /** Returns false if the counter has decreased, because a topic was deleted or offsets were reset. */
@@ -71,13 +71,13 @@ final class MessageRateTracker {
                 return false;
             }
             newest = now;
-            if (now.millis - nextBaseline.millis >= INTERVAL_MILLIS) {
-                baseline = nextBaseline;
-                nextBaseline = now;
+            if (now.millis - nextRateWindowStart.millis >= RATE_WINDOW_MILLIS_MIN) {
+                rateWindowStart = nextRateWindowStart;
+                nextRateWindowStart = now;
             }
             if (now.millis / HOUR_MILLIS != hourlySamples.getLast().millis / HOUR_MILLIS) {
                 hourlySamples.add(now);
-                if (hourlySamples.size() > HOURS_MAX) {
+                if (hourlySamples.size() > HOURLY_SAMPLES_MAX) {
                     hourlySamples.removeFirst();
                 }
             }
@@ -85,8 +85,8 @@ final class MessageRateTracker {
         }
 
         synchronized double perSecond() {
-            long millis = newest.millis - baseline.millis;
-            return millis <= 0 ? 0 : (newest.count - baseline.count) * 1000.0 / millis;
+            long millis = newest.millis - rateWindowStart.millis;
+            return millis <= 0 ? 0 : (newest.count - rateWindowStart.count) * 1000.0 / millis;
         }
 
         /** Returns the value of the first retained sample at or after the given time. */

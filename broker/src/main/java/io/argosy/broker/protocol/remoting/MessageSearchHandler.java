@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  */
 record MessageSearchHandler(
         MessageLookupSource lookupSource,
-        OffsetMessageIds ids,
+        OffsetMessageIds offsetMessageIds,
         BooleanSupplier isLeader,
         RemotingAccessControl accessControl,
         RemotingRequestAuditor audit,
@@ -43,23 +43,23 @@ record MessageSearchHandler(
             return;
         }
         if (!request.booleanField("_UNIQUE_KEY_QUERY")) {
-            find(request, topic, "", key);
+            findMessages(request, topic, "", key);
             return;
         }
         // The search key may be a broker-generated message ID, which encodes a storage location. Clients send the same
         // request to every broker group of the topic. So use the location only if it is in this broker group and in the
         // requested topic.
-        Optional<OffsetMessageIds.Location> location = locate(request, key)
+        Optional<OffsetMessageIds.Location> location = decodeOffsetId(request, key)
                 .filter(at -> request.namespacedName(at.topic()).equals(request.namespacedName(topic)));
         if (location.isEmpty()) {
-            find(request, topic, key, "");
+            findMessages(request, topic, key, "");
             return;
         }
-        findAt(request, topic, location.get().position(), found -> {
+        findAtQueueOffset(request, topic, location.get().position(), found -> {
             if (found.isEmpty()) {
                 // Nothing is stored at that offset. The text may be a producer-generated message ID that only looks
                 // like a broker-generated one, so search for it as such.
-                request.runLater(() -> find(request, topic, key, ""));
+                request.runLater(() -> findMessages(request, topic, key, ""));
             } else {
                 respond(request, topic, found, OffsetMessageIds.Id.parse(key));
             }
@@ -67,23 +67,27 @@ record MessageSearchHandler(
     }
 
     /** Empty if the text is not an offset ID that this broker group generated. */
-    Optional<OffsetMessageIds.Location> locate(RemotingRequest request, String offsetId) {
+    Optional<OffsetMessageIds.Location> decodeOffsetId(RemotingRequest request, String offsetId) {
         return OffsetMessageIds.Id.parse(offsetId)
-                .flatMap(id -> ids.locate(request, id, request.stringFieldOr("topic", "")));
+                .flatMap(id -> offsetMessageIds.locate(request, id, request.stringFieldOr("topic", "")));
     }
 
     /** Encodes a message that a lookup has found in the format that remoting consumers read. */
     ByteString encode(RemotingRequest request, String topic, Message message) {
         return RemotingMessageCodec.encode(
-                ResponseDecompressor.decompressUnmetered(message), topic, ids.of(request, topic, message));
+                ResponseDecompressor.decompressIgnoringMemoryBudget(message),
+                topic,
+                offsetMessageIds.of(request, topic, message));
     }
 
     /** Responds with the message at an offset ID's position. Clients before 5.x do not name the topic. */
     void findByOffsetId(RemotingRequest request) {
         String named = request.stringFieldOr("topic", "");
-        ids.locate(request, request.longField("offset"), named)
+        offsetMessageIds
+                .locate(request, request.longField("offset"), named)
                 .ifPresentOrElse(
-                        at -> findAt(request, at.topic(), at.position(), found -> respond(request, at.topic(), found)),
+                        at -> findAtQueueOffset(
+                                request, at.topic(), at.position(), found -> respond(request, at.topic(), found)),
                         () -> respond(request, named, List.of()));
     }
 
@@ -100,7 +104,8 @@ record MessageSearchHandler(
         return lookupSource.forCaller(request.user, request.clientAddress());
     }
 
-    private Consumer<List<Message>> withAudit(RemotingRequest request, String topic, Consumer<List<Message>> callback) {
+    private Consumer<List<Message>> auditingCallback(
+            RemotingRequest request, String topic, Consumer<List<Message>> callback) {
         return found -> {
             if (!found.isEmpty()) {
                 audit.recordRead(request, request.namespacedName(topic));
@@ -109,14 +114,14 @@ record MessageSearchHandler(
         };
     }
 
-    private void find(RemotingRequest request, String topic, String id, String key) {
+    private void findMessages(RemotingRequest request, String topic, String id, String key) {
         String full = requireReadable(request, topic);
         int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.longFieldOr("maxNum", MESSAGES_MAX)));
         long to = Math.min(request.longFieldOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
         long from = Math.max(0, request.longFieldOr("beginTimestamp", 0));
         var query = new MessageLookupSource.Query(full, id, key, from, to, max);
         lookupSourceOf(request)
-                .find(query, withAudit(request, topic, found -> respond(request, topic, found)), request::fail);
+                .find(query, auditingCallback(request, topic, found -> respond(request, topic, found)), request::fail);
     }
 
     /**
@@ -124,7 +129,7 @@ record MessageSearchHandler(
      *
      * @param callback receives one message or none, on any thread
      */
-    void findAt(
+    void findAtQueueOffset(
             RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> callback) {
         String full = requireReadable(request, topic);
         lookupSourceOf(request)
@@ -132,7 +137,7 @@ record MessageSearchHandler(
                         full,
                         position.queueId(),
                         position.offset(),
-                        withAudit(request, topic, callback),
+                        auditingCallback(request, topic, callback),
                         request::fail);
     }
 
@@ -165,7 +170,7 @@ record MessageSearchHandler(
             if (asked.isPresent()) {
                 properties.remove(RemotingProperties.UNIQUE_MESSAGE_ID);
             }
-            OffsetMessageIds.Id id = asked.orElseGet(() -> ids.of(request, topic, message));
+            OffsetMessageIds.Id id = asked.orElseGet(() -> offsetMessageIds.of(request, topic, message));
             read.add(RemotingMessageCodec.encode(message, topic, properties, 0, own, id));
             bytes += found.getSerializedSize();
         }

@@ -179,7 +179,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
                     : Optional.of(new Location(named, place));
         }
         long topicNumber = (position - HAS_TOPIC_FLAG) >>> TOPIC_SHIFT;
-        if (topicNumber > OffsetIdTopicNumbers.MAX) {
+        if (topicNumber > OffsetIdTopicNumbers.TOPIC_NUMBER_MAX) {
             return Optional.empty();
         }
         String namespace = request.isolatedNamespace();

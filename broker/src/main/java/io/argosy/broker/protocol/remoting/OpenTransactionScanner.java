@@ -35,18 +35,18 @@ public final class OpenTransactionScanner {
     private static final Logger log = LoggerFactory.getLogger(OpenTransactionScanner.class);
 
     /** The pause between two scans for open transactions, as a multiple of the duration of the last scan. */
-    private static final int PAUSE_FACTOR = 20;
+    private static final int PAUSE_TO_SCAN_TIME_RATIO = 20;
 
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     /** The maximum number of rows that one scan reads. The next scan continues from there. */
-    public static final int ROWS_MAX = 10_000;
+    public static final int ROWS_PER_SCAN_MAX = 10_000;
 
     private static final PendingMessageTable.DueTicket SCAN_START = new PendingMessageTable.DueTicket(0, 0);
 
     private final long ageMillisMin;
-    private final int rowsMax;
+    private final int rowsPerScanMax;
     private final PendingMessageTable pendingTable;
     private final PendingMessageReader pendingReader;
     private final TopicCatalog topics;
@@ -71,7 +71,7 @@ public final class OpenTransactionScanner {
      * @param clock the clock for the age of transactions
      * @param nanoClock the monotonic clock for the pause between two scans
      * @param ageMillisMin the age at which a transaction gets its first status check
-     * @param rowsMax the maximum number of state store rows per scan; normally {@link #ROWS_MAX}
+     * @param rowsPerScanMax the maximum number of state store rows per scan; normally {@link #ROWS_PER_SCAN_MAX}
      */
     public OpenTransactionScanner(
             PendingMessageTable pendingTable,
@@ -82,9 +82,9 @@ public final class OpenTransactionScanner {
             InstantSource clock,
             LongSupplier nanoClock,
             long ageMillisMin,
-            int rowsMax) {
+            int rowsPerScanMax) {
         this.ageMillisMin = ageMillisMin;
-        this.rowsMax = rowsMax;
+        this.rowsPerScanMax = rowsPerScanMax;
         this.pendingTable = pendingTable;
         this.pendingReader = pendingReader;
         this.topics = topics;
@@ -127,27 +127,29 @@ public final class OpenTransactionScanner {
         } finally {
             long nowNanos = nanoClock.getAsLong();
             nextScanNanos = nowNanos
-                    + Math.min(PAUSE_NANOS_MAX, Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (nowNanos - beginNanos)));
+                    + Math.min(
+                            PAUSE_NANOS_MAX,
+                            Math.max(PAUSE_NANOS_MIN, PAUSE_TO_SCAN_TIME_RATIO * (nowNanos - beginNanos)));
             scanning.set(false);
         }
     }
 
-    /** Reads up to {@link #ROWS_MAX} rows, and returns whether all open transactions have now been visited. */
+    /** Reads up to {@link #ROWS_PER_SCAN_MAX} rows, and returns whether all open transactions have now been visited. */
     private boolean continueScan(long toMillis) {
         int[] rows = {0};
         pendingTable.scanHalfMessages(scanCursor, toMillis, due -> {
             scanCursor = due;
-            if (++rows[0] > rowsMax) {
+            if (++rows[0] > rowsPerScanMax) {
                 return false;
             }
             pendingTable
                     .find(due.ticket())
                     .filter(message -> message.state() == PendingMessage.State.HALF)
-                    .ifPresent(half ->
-                            topics.topic(half.topicId()).ifPresent(topic -> add(half, topic, foundInCurrentScan)));
+                    .ifPresent(half -> topics.topic(half.topicId())
+                            .ifPresent(topic -> collectOpenTransaction(half, topic, foundInCurrentScan)));
             return true;
         });
-        return rows[0] <= rowsMax;
+        return rows[0] <= rowsPerScanMax;
     }
 
     private static Map<String, Set<String>> union(Map<String, Set<String>> first, Map<String, Set<String>> second) {
@@ -159,7 +161,7 @@ public final class OpenTransactionScanner {
         return Map.copyOf(union);
     }
 
-    private void add(PendingMessage half, TopicView topic, Map<String, Set<String>> found) {
+    private void collectOpenTransaction(PendingMessage half, TopicView topic, Map<String, Set<String>> found) {
         try {
             Optional<PendingMessage> whole = pendingReader.loadPayload(half).filter(PendingMessage::isPending);
             if (whole.isEmpty()) {

@@ -37,7 +37,7 @@ final class PendingOffsetCommits {
     }
 
     /** Runs the action after the latest commit for the same connection and queue; at once if none is in flight. */
-    void afterCommit(RemotingRequest query, Runnable action) {
+    void runAfterPendingCommit(RemotingRequest query, Runnable action) {
         RemotingRequest commit = latestCommits.get(Key.of(query));
         if (commit == null) {
             action.run();

@@ -17,18 +17,18 @@ final class ProducerCreateTopicHandler {
     /** The timeout for creating the topic, which is shorter than the client's request timeout of 6 s. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    private static final int READ_WRITE = 6;
+    private static final int READ_WRITE_PERMISSION = 6;
 
     private ProducerCreateTopicHandler() {}
 
     /** Runs the request as an admin request or, without that permission, under the rules for producers. */
-    static Consumer<RemotingRequest> withProducerFallback(
+    static Consumer<RemotingRequest> adminHandlerWithProducerFallback(
             Consumer<RemotingRequest> asOperator, TopicRegistrationWaiter nameServers) {
         return request -> {
             long queues = request.longFieldOr("writeQueueNums", 0);
             if (queues == (int) queues
                     && queues == request.longFieldOr("readQueueNums", 0)
-                    && request.longFieldOr("perm", READ_WRITE) == READ_WRITE
+                    && request.longFieldOr("perm", READ_WRITE_PERMISSION) == READ_WRITE_PERMISSION
                     && request.stringFieldOr("attributes", "").isEmpty()) {
                 request.onDenied(
                         reason -> request.runLater(() -> createAsProducer(request, (int) queues, reason, nameServers)));

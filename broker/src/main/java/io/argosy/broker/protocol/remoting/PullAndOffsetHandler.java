@@ -59,7 +59,7 @@ final class PullAndOffsetHandler {
     private static final int SUBSCRIPTION_FLAG = 4;
 
     /** The delay of the empty response for a topic that does not exist yet, which prevents a tight polling loop. */
-    private static final long NO_TOPIC_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MISSING_TOPIC_RESPONSE_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The same delay for a retry topic. It adds no latency, because a retried message is delayed for longer. */
     private static final long NO_RETRY_TOPIC_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -67,24 +67,28 @@ final class PullAndOffsetHandler {
     /** The delay before redirecting a pull with an unknown filter. Prevents a tight loop if no replica knows it. */
     private static final long REDIRECT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static final String SQL = "SQL92";
+    private static final String SQL_EXPRESSION_TYPE = "SQL92";
 
     /** The consumer group for reading a message when the request names none. No offsets are committed for it. */
     static final String TOOLS_GROUP = "TOOLS_CONSUMER";
 
     private final int selfId;
     private final RouteSource routes;
-    private final OffsetMessageIds ids;
+    private final OffsetMessageIds offsetMessageIds;
     private final QueueBoundsLookup queueBounds;
     private final InstantSource clock;
     private final PendingOffsetCommits pendingCommits = new PendingOffsetCommits();
 
     PullAndOffsetHandler(
-            int selfId, RouteSource routes, OffsetMessageIds ids, QueueBoundsLookup queueBounds, InstantSource clock) {
+            int selfId,
+            RouteSource routes,
+            OffsetMessageIds offsetMessageIds,
+            QueueBoundsLookup queueBounds,
+            InstantSource clock) {
         this.clock = clock;
         this.selfId = selfId;
         this.routes = routes;
-        this.ids = ids;
+        this.offsetMessageIds = offsetMessageIds;
         this.queueBounds = queueBounds;
     }
 
@@ -101,13 +105,13 @@ final class PullAndOffsetHandler {
                 : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.longFieldOr("suspendTimeoutMillis", 0)));
         RemotingClientSessions.of(request).onPulled(request, group, topic, queueId);
         if ((flag & COMMIT_FLAG) != 0 && request.longFieldOr("commitOffset", -1) > 0) {
-            RemotingRequest commit = request.detachedCopy(
+            RemotingRequest commit = request.copyForBackgroundWork(
                     reason -> log.debug("an offset was not stored group={} reason={}", group, reason));
             commitOffset(commit, groupQueue(request), request.longField("commitOffset"), () -> {});
         }
         if (offset < 0) {
             RemotingRequest lookup =
-                    request.detachedCopy(reason -> request.respond(RemotingResponseCode.ERROR, reason));
+                    request.copyForBackgroundWork(reason -> request.respond(RemotingResponseCode.ERROR, reason));
             lookUpCommittedOffset(
                     lookup, groupQueue(request), stored -> respond(request, OFFSET_MOVED, Math.max(0, stored)));
             return;
@@ -122,8 +126,8 @@ final class PullAndOffsetHandler {
         Duration wait = Duration.ofMillis(waitMillis);
         PullRequest pull = new PullRequest(
                 group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
-        request.whenResponseWritten(
-                request.connection.onClosing(() -> respond(request, RemotingResponseCode.NO_MESSAGE, offset)));
+        request.whenResponseWritten(request.connection.addGracefulCloseListener(
+                () -> respond(request, RemotingResponseCode.NO_MESSAGE, offset)));
         if (request.isAnswered()) {
             return;
         }
@@ -165,14 +169,15 @@ final class PullAndOffsetHandler {
                 .filter(versions -> versions.isOutdated(topic, request.longFieldOr("subVersion", 0)));
         // If this consumer's filter is unknown, borrow one from another member of its consumer group, but only for SQL.
         // A borrowed tag filter could skip messages that this consumer wants.
-        Optional<RawFilterExpression> known =
-                type.equals(SQL) ? sessions.filter(request, group, topic) : sessions.subscribedFilter(group, topic);
-        if (known.isEmpty() && type.equals(SQL)) {
+        Optional<RawFilterExpression> known = type.equals(SQL_EXPRESSION_TYPE)
+                ? sessions.filter(request, group, topic)
+                : sessions.subscribedFilter(group, topic);
+        if (known.isEmpty() && type.equals(SQL_EXPRESSION_TYPE)) {
             throw new RejectedException(
                     RemotingResponseCode.NO_SUBSCRIPTION,
                     "this server has not yet received the group's subscription to the topic");
         }
-        if (outdated.isPresent() && type.equals(SQL)) {
+        if (outdated.isPresent() && type.equals(SQL_EXPRESSION_TYPE)) {
             outdated.get().refresh(request.connection, group, topic, known.orElseThrow());
             throw new RejectedException(
                     RemotingResponseCode.SUBSCRIPTION_OUTDATED,
@@ -192,7 +197,8 @@ final class PullAndOffsetHandler {
                 next = delivered.metadata().queueOffset(); // The response is full.
                 break;
             }
-            messages.add(RemotingMessageCodec.encode(open.get(), topic, ids.of(request, topic, open.get())));
+            messages.add(
+                    RemotingMessageCodec.encode(open.get(), topic, offsetMessageIds.of(request, topic, open.get())));
         }
         if (messages.isEmpty() && !result.messages().isEmpty()) {
             request.respond(RemotingResponseCode.BUSY, "the broker's response memory is full, try again");
@@ -214,7 +220,7 @@ final class PullAndOffsetHandler {
                 if (canBeAutoCreated(request, topic)) {
                     long delayNanos = RemotingMessageCodec.isRetryTopic(topic)
                             ? NO_RETRY_TOPIC_DELAY_NANOS
-                            : NO_TOPIC_DELAY_NANOS;
+                            : MISSING_TOPIC_RESPONSE_DELAY_NANOS;
                     request.connection.schedule(
                             delayNanos, () -> respond(request, RemotingResponseCode.NO_MESSAGE, requested));
                 } else {
@@ -237,7 +243,7 @@ final class PullAndOffsetHandler {
      */
     private void respondOutOfRange(RemotingRequest request, long nearest) {
         if (RemotingClientSessions.of(request).isBroadcast(request.stringField("consumerGroup"))) {
-            long first = boundsOf(request).min();
+            long first = offsetBoundsOf(request).min();
             boolean trimmed = nearest > request.longField("queueOffset");
             respond(request, RemotingResponseCode.NO_MATCHING_MESSAGE, trimmed ? nearest : Math.min(nearest, first));
         } else {
@@ -250,8 +256,9 @@ final class PullAndOffsetHandler {
         return RemotingMessageCodec.isRetryTopic(full)
                 || ResourceNames.isDlqTopic(full)
                 || (ResourceNames.isAutoCreatable(full)
-                        && routes.localGroups().stream()
-                                .anyMatch(group -> group.autoCreateQueues().isPresent()));
+                        && routes.localBrokerGroups().stream()
+                                .anyMatch(group ->
+                                        group.autoCreatedTopicQueueCount().isPresent()));
     }
 
     private static QueueName queueNameOf(RemotingRequest request) {
@@ -262,7 +269,7 @@ final class PullAndOffsetHandler {
         return new GroupQueue(request.stringField("consumerGroup"), queueNameOf(request), true);
     }
 
-    private QueueBoundsLookup.Bounds boundsOf(RemotingRequest request) {
+    private QueueBoundsLookup.Bounds offsetBoundsOf(RemotingRequest request) {
         return queueBounds.of(request.namespacedName(request.stringField("topic")), (int) request.longField("queueId"));
     }
 
@@ -271,7 +278,7 @@ final class PullAndOffsetHandler {
     }
 
     private void respond(RemotingRequest request, int code, long next, ByteString messages) {
-        QueueBoundsLookup.Bounds now = boundsOf(request);
+        QueueBoundsLookup.Bounds now = offsetBoundsOf(request);
         Map<String, String> fields = new HashMap<>();
         fields.put("nextBeginOffset", Long.toString(next));
         fields.put("minOffset", Long.toString(now.min()));
@@ -285,7 +292,7 @@ final class PullAndOffsetHandler {
     private int suggestedReplicaId(RemotingRequest request, int queueId) {
         RemotingConnection connection = request.connection;
         boolean here = !connection.isClosing() && !needsHeartbeat(request);
-        List<Replica> available = routes.localGroups().stream()
+        List<Replica> available = routes.localBrokerGroups().stream()
                 .findFirst()
                 .map(group -> group.replicas().stream()
                         .filter(replica ->
@@ -297,7 +304,10 @@ final class PullAndOffsetHandler {
         }
         int preferred = available.get(Math.floorMod(queueId, available.size())).id();
         boolean mayStay = preferred != selfId && available.stream().anyMatch(replica -> replica.id() == selfId);
-        return mayStay && RemotingClientSessions.of(request).redirects.shouldDelayRedirect(preferred, clock.millis())
+        return mayStay
+                        && RemotingClientSessions.of(request)
+                                .pullRedirectDelay
+                                .shouldDelayRedirect(preferred, clock.millis())
                 ? selfId
                 : preferred;
     }
@@ -306,7 +316,7 @@ final class PullAndOffsetHandler {
 
     /** Responds with the committed offset, or {@link RemotingResponseCode#NOT_FOUND} if there certainly is none. */
     void queryCommittedOffset(RemotingRequest request) {
-        pendingCommits.afterCommit(request, () -> readCommittedOffset(request));
+        pendingCommits.runAfterPendingCommit(request, () -> readCommittedOffset(request));
     }
 
     private void readCommittedOffset(RemotingRequest request) {
@@ -314,7 +324,7 @@ final class PullAndOffsetHandler {
             if (stored >= 0) {
                 request.respondOk(Map.of("offset", Long.toString(stored)));
             } else {
-                sendStartOffset(request, "false".equals(request.stringFieldOr("setZeroIfNotFound", "")));
+                respondWithStartOffset(request, "false".equals(request.stringFieldOr("setZeroIfNotFound", "")));
             }
         });
     }
@@ -324,7 +334,7 @@ final class PullAndOffsetHandler {
      * message, the response is offset 0. A consumer that started together with the producer then misses nothing.
      * Otherwise the response is "not found".
      */
-    private void sendStartOffset(RemotingRequest request, boolean neverZero) {
+    private void respondWithStartOffset(RemotingRequest request, boolean neverZero) {
         lookUpOffsetByPolicy(request, Position.BEGINNING, 0, first -> {
             if (first == 0 && !neverZero) {
                 request.respondOk(Map.of("offset", "0"));
@@ -370,7 +380,7 @@ final class PullAndOffsetHandler {
     }
 
     void queryOffsetByTime(RemotingRequest request) {
-        sendOffset(request, Position.TIMESTAMP, request.longField("timestamp"));
+        respondWithOffset(request, Position.TIMESTAMP, request.longField("timestamp"));
     }
 
     /**
@@ -380,15 +390,15 @@ final class PullAndOffsetHandler {
      */
     void queryMaxOffset(RemotingRequest request) {
         boolean added = RemotingClientSessions.of(request)
-                .isAddedQueue(request.stringField("topic"), (int) request.longField("queueId"));
-        sendOffset(request, added ? Position.BEGINNING : Position.END, 0);
+                .isUnreadNewBroadcastQueue(request.stringField("topic"), (int) request.longField("queueId"));
+        respondWithOffset(request, added ? Position.BEGINNING : Position.END, 0);
     }
 
     void queryMinOffset(RemotingRequest request) {
-        sendOffset(request, Position.BEGINNING, 0);
+        respondWithOffset(request, Position.BEGINNING, 0);
     }
 
-    private static void sendOffset(RemotingRequest request, Position policy, long millis) {
+    private static void respondWithOffset(RemotingRequest request, Position policy, long millis) {
         lookUpOffsetByPolicy(
                 request, policy, millis, offset -> request.respondOk(Map.of("offset", Long.toString(offset))));
     }
@@ -431,14 +441,15 @@ final class PullAndOffsetHandler {
             String topic,
             MessageQueuePosition position,
             Consumer<Optional<Message>> callback) {
-        PullRequest pull = lookupRequest(
+        PullRequest pull = singleMessagePullRequest(
                 group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
         pullFromBroker(request, pull, TIMEOUT, result -> {
             callback.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });
     }
 
-    private static PullRequest lookupRequest(String group, QueueName queue, long offset, RawFilterExpression filter) {
+    private static PullRequest singleMessagePullRequest(
+            String group, QueueName queue, long offset, RawFilterExpression filter) {
         return new PullRequest(group, queue, offset, filter, 1, Duration.ZERO, PullMode.LOOKUP);
     }
 
@@ -449,7 +460,7 @@ final class PullAndOffsetHandler {
         QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
         pullFromBroker(
                 request,
-                lookupRequest(group, queue, 0, RemotingClientSessions.filter(subscription)),
+                singleMessagePullRequest(group, queue, 0, RemotingClientSessions.filter(subscription)),
                 TIMEOUT,
                 result -> {
                     var illegal = result.error().filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION);

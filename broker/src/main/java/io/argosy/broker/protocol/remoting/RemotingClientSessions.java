@@ -71,9 +71,9 @@ final class RemotingClientSessions implements RemotingClientState {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** The long-polling timeout of a request that waits at the leader for a change in a consumer group's members. */
-    private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration MEMBER_WATCH_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MEMBER_WATCH_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int NAME_CHARS_MAX = 1000;
 
@@ -92,7 +92,7 @@ final class RemotingClientSessions implements RemotingClientState {
     final RemotingConnection connection;
     final Function<RemotingRequest, BrokerApi> api;
     final LongSupplier nanoClock;
-    final PullRedirectDelay redirects = new PullRedirectDelay();
+    final PullRedirectDelay pullRedirectDelay = new PullRedirectDelay();
     volatile long lastSendNanos;
 
     private final int replicaId;
@@ -138,25 +138,26 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /** Returns whether a running broadcast consumer of this client has yet to pull from this newly added queue. */
-    synchronized boolean isAddedQueue(String topic, int queueId) {
-        return sessions.values().stream().anyMatch(session -> session.addedQueues.isUnpulledNewQueue(topic, queueId));
+    synchronized boolean isUnreadNewBroadcastQueue(String topic, int queueId) {
+        return sessions.values().stream()
+                .anyMatch(session -> session.newQueueTracker.isUnpulledNewQueue(topic, queueId));
     }
 
     /** Records a pull, after which the queue no longer counts as newly added. */
     synchronized void onPulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
         if (session != null) {
-            session.addedQueues.onPulled(topic, queueId, queueCounts(request));
+            session.newQueueTracker.onPulled(topic, queueId, queueCounts(request));
         }
     }
 
     /** Returns a function for the number of queues that a topic has in this broker group; 0 if it has none. */
     private ToIntFunction<String> queueCounts(RemotingRequest request) {
         return topic -> {
-            List<String> own = routes.localGroups().stream()
+            List<String> own = routes.localBrokerGroups().stream()
                     .map(RouteSource.BrokerGroup::name)
                     .toList();
-            return routes.placements(request.namespacedName(topic)).stream()
+            return routes.queuesPerBrokerGroup(request.namespacedName(topic)).stream()
                     .filter(placement -> own.contains(placement.group().name()))
                     .mapToInt(RouteSource.TopicQueues::queueCount)
                     .sum();
@@ -174,7 +175,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Returns the session key of a producer group, which may have the same name as a consumer group. */
     static String producerSessionKey(String group) {
-        return PRODUCER_PREFIX + group;
+        return PRODUCER_GROUP_PREFIX + group;
     }
 
     /** Escapes the text for a gRPC header, which must be ASCII. */
@@ -211,7 +212,7 @@ final class RemotingClientSessions implements RemotingClientState {
         memory.reserve(
                 connection
                         .client()
-                        .perCallerBudgetOf(connection.client().limits().sessionBudget(), request.user),
+                        .perCallerBudgetOf(connection.client().limits().sessionMemoryBudget(), request.user),
                 clientName,
                 settings);
         RemotingClientIdentity now = new RemotingClientIdentity(request.user, clientName);
@@ -233,15 +234,15 @@ final class RemotingClientSessions implements RemotingClientState {
             }
         };
         settings.forEach((group, groupSettings) -> {
-            Session session = session(clientName, group);
+            Session session = getOrCreateSession(clientName, group);
             if (groupSettings.hasPublishing()) {
-                session.addProducer(request.namespacedName(group.substring(PRODUCER_PREFIX.length())));
+                session.addProducer(request.namespacedName(group.substring(PRODUCER_GROUP_PREFIX.length())));
             }
             RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
             session.mode = ConsumerModeCodec.parse(consumer);
-            session.addedQueues.onHeartbeat(
+            session.newQueueTracker.onHeartbeat(
                     session.mode, new HashSet<>(Session.topics(groupSettings.getSubscription())), queueCounts(request));
-            session.update(request, groupSettings, onResult);
+            session.applyHeartbeat(request, groupSettings, onResult);
             // Update the subscription version numbers only after the filters, so that no pull sees a new version
             // together with the old filter.
             session.versions = new SubscriptionVersions(consumer.getObjectList("subscriptionDataSet"));
@@ -272,9 +273,9 @@ final class RemotingClientSessions implements RemotingClientState {
                 bytes += open.lastSettings.map(Settings::getSerializedSize).orElse(0);
             }
         }
-        if (ids.size() > GROUPS_MAX || bytes > RemotingRequest.TEXT_BYTES_MAX) {
+        if (ids.size() > GROUPS_MAX || bytes > RemotingRequest.JSON_BODY_BYTES_MAX) {
             throw RemotingResponseCode.invalidRequestError("a connection can have at most " + GROUPS_MAX
-                    + " groups, whose subscriptions have " + RemotingRequest.TEXT_BYTES_MAX
+                    + " groups, whose subscriptions have " + RemotingRequest.JSON_BODY_BYTES_MAX
                     + " bytes in total: give some of them another instance name");
         }
     }
@@ -287,13 +288,13 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     private static Settings consumerSettings(String group, RemotingJson consumer) {
-        Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.resource(group));
+        Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.toGrpcResource(group));
         for (RemotingJson entry : consumer.getObjectList("subscriptionDataSet")) {
             String topic = entry.text("topic").orElse("");
             // The permission for the consumer group covers its retry topic, so that topic needs no authorization.
             if (!RemotingMessageCodec.isRetryTopic(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
-                        .setTopic(RemotingRequest.resource(topic))
+                        .setTopic(RemotingRequest.toGrpcResource(topic))
                         .setExpression(toFilterExpression(filter(entry))));
             }
         }
@@ -356,8 +357,8 @@ final class RemotingClientSessions implements RemotingClientState {
         // End the session even if the following call, which tells the leader that the client has left, fails.
         left.ifPresent(session -> request.whenResponseWritten(session::end));
         var method = MessagingServiceGrpc.getNotifyClientTerminationMethod();
-        var notice =
-                NotifyClientTerminationRequest.newBuilder().setGroup(RemotingRequest.resource(consumer.orElse("")));
+        var notice = NotifyClientTerminationRequest.newBuilder()
+                .setGroup(RemotingRequest.toGrpcResource(consumer.orElse("")));
         request.callGrpcMethod(method, request.clientId(group), notice.build(), TIMEOUT, response -> {
             left.ifPresent(Session::end);
             request.respondWith(response.getStatus());
@@ -370,7 +371,7 @@ final class RemotingClientSessions implements RemotingClientState {
     /** Ignores the result of joining a consumer group, for use when the heartbeat has already been answered. */
     private static void ignoreJoinResult(Optional<RejectedException> problem) {}
 
-    private synchronized Session session(String clientName, String group) {
+    private synchronized Session getOrCreateSession(String clientName, String group) {
         return sessions.computeIfAbsent(clientId(clientName, group), id -> new Session(clientName, group));
     }
 
@@ -392,7 +393,7 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     @Override
-    public synchronized boolean hasSessions() {
+    public synchronized boolean hasRegisteredProducerOrConsumer() {
         return !sessions.isEmpty();
     }
 
@@ -455,12 +456,12 @@ final class RemotingClientSessions implements RemotingClientState {
      */
     private synchronized boolean awaitsHeartbeat(String group) {
         return !sessions.containsKey(clientId(group))
-                && routes.localGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
+                && routes.localBrokerGroups().stream().anyMatch(RouteSource.BrokerGroup::replicasShareOneAddress);
     }
 
     /** Looks up the member IDs of the consumer group and passes them to the action, or rejects the request. */
     static void members(RemotingRequest request, String group, Consumer<List<String>> action) {
-        WatchRequest lookup = WatchRequest.lookup(group, List.of(), "");
+        WatchRequest lookup = WatchRequest.forReadingMembersOnly(group, List.of(), "");
         new RemotingApiCall(request, group, TIMEOUT)
                 .invoke(BrokerApi::watch, lookup, found -> action.accept(found.members()));
     }
@@ -471,7 +472,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private final String clientName;
         private final String group;
         private final String connectionId = UUID.randomUUID().toString();
-        private final BroadcastNewQueueTracker addedQueues = new BroadcastNewQueueTracker(clock);
+        private final BroadcastNewQueueTracker newQueueTracker = new BroadcastNewQueueTracker(clock);
         private volatile GroupRetrySettings retrySettings = new GroupRetrySettings(Optional.empty(), List.of());
         private volatile Optional<Settings> lastSettings = Optional.empty();
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
@@ -485,11 +486,11 @@ final class RemotingClientSessions implements RemotingClientState {
         private final Set<Consumer<Optional<RejectedException>>> resultCallbacks = new HashSet<>();
 
         private boolean watchingMembers;
-        private Optional<RemotingRequest> watchRequest = Optional.empty();
-        private Optional<RemotingRequest> openingRequest = Optional.empty();
+        private Optional<RemotingRequest> memberWatchRequest = Optional.empty();
+        private Optional<RemotingRequest> telemetryOpeningRequest = Optional.empty();
         private boolean ended;
         /** The full consumer group name under which {@link GroupSqlFilterRegistry} has this session's filters. */
-        private Optional<String> filterGroupName = Optional.empty();
+        private Optional<String> groupNameInFilterRegistry = Optional.empty();
 
         private List<String> members = List.of();
 
@@ -508,9 +509,10 @@ final class RemotingClientSessions implements RemotingClientState {
             producerGroup.ifPresent(full -> clients.removeProducer(full, RemotingClientSessions.this));
         }
 
-        void update(RemotingRequest heartbeat, Settings settings, Consumer<Optional<RejectedException>> onResult) {
+        void applyHeartbeat(
+                RemotingRequest heartbeat, Settings settings, Consumer<Optional<RejectedException>> onResult) {
             // The session retains this request, so use a copy that has the client's identity but not the body.
-            RemotingRequest request = heartbeat.detachedCopy(RemotingClientSessions::ignoreFailure);
+            RemotingRequest request = heartbeat.copyForBackgroundWork(RemotingClientSessions::ignoreFailure);
             Optional<InProcessServerCall> open;
             boolean known;
             synchronized (this) {
@@ -551,8 +553,8 @@ final class RemotingClientSessions implements RemotingClientState {
         private void changeSubscription(
                 RemotingRequest heartbeat, Subscription subscription, Consumer<Optional<RejectedException>> onResult) {
             // Only a permission error fails the heartbeat, so treat any other failure as success.
-            RemotingRequest request = heartbeat.detachedCopy(reason -> onResult.accept(Optional.empty()));
-            WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
+            RemotingRequest request = heartbeat.copyForBackgroundWork(reason -> onResult.accept(Optional.empty()));
+            WatchRequest lookup = WatchRequest.forReadingMembersOnly(group, topics(subscription), connectionId);
             new RemotingApiCall(request, group, TIMEOUT, error -> onResult.accept(permissionRejectionOf(error)))
                     .invoke(BrokerApi::watch, lookup, result -> {
                         recordFilters(request, subscription);
@@ -565,16 +567,16 @@ final class RemotingClientSessions implements RemotingClientState {
             Optional<Subscription> current = lastSettings.map(Settings::getSubscription);
             if (!ended && current.equals(Optional.of(subscription))) {
                 String full = request.namespacedName(group);
-                if (!filterGroupName.equals(Optional.of(full))) {
+                if (!groupNameInFilterRegistry.equals(Optional.of(full))) {
                     unregisterFilters();
-                    filterGroupName = Optional.of(full);
+                    groupNameInFilterRegistry = Optional.of(full);
                 }
                 clients.filters.put(full, this, current.get());
             }
         }
 
         private synchronized void unregisterFilters() {
-            filterGroupName.ifPresent(full -> clients.filters.remove(full, this));
+            groupNameInFilterRegistry.ifPresent(full -> clients.filters.remove(full, this));
         }
 
         private static List<String> topics(Subscription subscription) {
@@ -609,14 +611,15 @@ final class RemotingClientSessions implements RemotingClientState {
          * @param joined called once the other members can see this client, or with the reason why it may not join
          */
         private void watchMembers(RemotingRequest heartbeat, Consumer<Optional<RejectedException>> joined) {
-            RemotingRequest request = heartbeat.detachedCopy(reason -> retryWatch(heartbeat, reason, joined));
+            RemotingRequest request =
+                    heartbeat.copyForBackgroundWork(reason -> retryMemberWatch(heartbeat, reason, joined));
             List<String> known;
             synchronized (this) {
                 if (ended) {
                     return;
                 }
                 known = members;
-                watchRequest = Optional.of(request);
+                memberWatchRequest = Optional.of(request);
             }
             Subscription subscription = lastSettings.orElseThrow().getSubscription();
             List<FilterSummary> filters = subscription.getSubscriptionsList().stream()
@@ -633,17 +636,17 @@ final class RemotingClientSessions implements RemotingClientState {
                     mode,
                     replicaId,
                     address,
-                    WATCH_TIMEOUT,
+                    MEMBER_WATCH_TIMEOUT,
                     "");
             Consumer<BrokerError> onError = error -> {
                 if (permissionRejectionOf(error).isPresent()) {
                     joined.accept(permissionRejectionOf(error));
-                    retryWatch(heartbeat, error.text(), RemotingClientSessions::ignoreJoinResult);
+                    retryMemberWatch(heartbeat, error.text(), RemotingClientSessions::ignoreJoinResult);
                 } else {
                     request.fail(error.text());
                 }
             };
-            new RemotingApiCall(request, group, WATCH_TIMEOUT.plus(TIMEOUT), onError)
+            new RemotingApiCall(request, group, MEMBER_WATCH_TIMEOUT.plus(TIMEOUT), onError)
                     .invoke(BrokerApi::watch, watch, result -> {
                         recordFilters(heartbeat, subscription);
                         joined.accept(Optional.empty());
@@ -677,16 +680,17 @@ final class RemotingClientSessions implements RemotingClientState {
             connection.sendOneWay(MEMBERS_CHANGED_CODE, Map.of("consumerGroup", group), ByteString.EMPTY);
         }
 
-        private void retryWatch(RemotingRequest request, String reason, Consumer<Optional<RejectedException>> joined) {
+        private void retryMemberWatch(
+                RemotingRequest request, String reason, Consumer<Optional<RejectedException>> joined) {
             log.debug("the members of a group are not known now group={} reason={}", group, reason);
-            connection.schedule(RETRY_NANOS, () -> watchMembers(request, joined));
+            connection.schedule(MEMBER_WATCH_RETRY_NANOS, () -> watchMembers(request, joined));
         }
 
         private InProcessServerCall openTelemetry(RemotingRequest request) {
             InProcessServerCall call = connection.newCall(MessagingServiceGrpc.getTelemetryMethod(), this);
             synchronized (this) {
                 telemetry = Optional.of(call);
-                openingRequest = Optional.of(request);
+                telemetryOpeningRequest = Optional.of(request);
             }
             call.start(request.grpcHeaders(clientId(group)), InProcessServerCall.NO_DEADLINE);
             return call;
@@ -714,10 +718,10 @@ final class RemotingClientSessions implements RemotingClientState {
                 if (command.getSettings().hasSubscription()) {
                     retrySettings = retrySettingsOf(command.getSettings().getBackoffPolicy());
                 }
-                completeWaiters(Optional.empty());
+                runResultCallbacks(Optional.empty());
             } else if (command.getStatus().getCode() != Code.OK
                     && command.getStatus().getCodeValue() != 0) {
-                completeWaiters(rejectionOf(command.getStatus()));
+                runResultCallbacks(rejectionOf(command.getStatus()));
             }
         }
 
@@ -733,7 +737,7 @@ final class RemotingClientSessions implements RemotingClientState {
             return new GroupRetrySettings(retries, delays.equals(defaultDelays.toList()) ? List.of() : delays);
         }
 
-        private void completeWaiters(Optional<RejectedException> problem) {
+        private void runResultCallbacks(Optional<RejectedException> problem) {
             List<Consumer<Optional<RejectedException>>> all;
             synchronized (this) {
                 all = new ArrayList<>(resultCallbacks);
@@ -752,19 +756,19 @@ final class RemotingClientSessions implements RemotingClientState {
         public void onEnd(io.grpc.Status status) {
             Optional<RemotingRequest> again;
             synchronized (this) {
-                again = status.isOk() && !ended ? openingRequest : Optional.empty();
-                openingRequest = Optional.empty();
+                again = status.isOk() && !ended ? telemetryOpeningRequest : Optional.empty();
+                telemetryOpeningRequest = Optional.empty();
                 telemetry = Optional.empty();
             }
             if (again.isPresent()) {
                 InProcessServerCall call = openTelemetry(again.get());
                 synchronized (this) {
-                    openingRequest = Optional.empty();
+                    telemetryOpeningRequest = Optional.empty();
                 }
                 sendSettings(call, lastSettings.orElseThrow());
                 return;
             }
-            completeWaiters(rejectionOf(Statuses.of(
+            runResultCallbacks(rejectionOf(Statuses.of(
                     Code.HA_NOT_AVAILABLE, "the session ended: " + status.getDescription() + "; try again")));
         }
 
@@ -775,7 +779,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 ended = true;
                 unregisterFilters();
                 open = telemetry;
-                watch = watchRequest;
+                watch = memberWatchRequest;
             }
             watch.ifPresent(RemotingRequest::cancel);
             open.ifPresent(call -> call.cancel(io.grpc.Status.CANCELLED));

@@ -103,7 +103,7 @@ public final class RemotingHandlerWiring {
         RouteSource routes = server.routes();
         RemotingAccessControl keys = server.accessControl();
         InstantSource clock = server.clock();
-        BooleanSupplier isLeader = () -> routes.localGroups().stream()
+        BooleanSupplier isLeader = () -> routes.localBrokerGroups().stream()
                 .anyMatch(group -> group.leader().equals(Optional.of(dependencies.selfId)));
         OffsetMessageIds ids = new OffsetMessageIds(
                 dependencies.topicNumbers,
@@ -172,7 +172,7 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.REDELIVER_MESSAGE, seen::consumeDirectly);
         handlers.put(
                 RequestCode.CREATE_TOPIC,
-                ProducerCreateTopicHandler.withProducerFallback(
+                ProducerCreateTopicHandler.adminHandlerWithProducerFallback(
                         changes::createOrAlterTopic, dependencies.registrationWaiter));
         handlers.put(RequestCode.DELETE_TOPIC, changes::deleteTopic);
         handlers.put(RequestCode.CONFIGURE_GROUP, changes::createOrConfigureGroup);

@@ -46,10 +46,10 @@ final class RemotingMessageCodec {
     static final int HALF_MESSAGE_FLAG = 4;
 
     /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */
-    private static final int STORE_HOST_IPV6 = 1 << 5;
+    private static final int STORE_HOST_IPV6_FLAG = 1 << 5;
 
     private static final int MAGIC = 0xDAA320A7;
-    private static final int FIXED_BYTES = 83;
+    private static final int FIXED_FIELDS_BYTES = 83;
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
 
     /** The delays in seconds of RocketMQ's fixed delay levels, starting with level 1. */
@@ -77,7 +77,7 @@ final class RemotingMessageCodec {
             RemotingProperties.DELAY_MILLIS,
             RemotingProperties.DELIVER_MILLIS);
 
-    private static final Pattern ADDRESS =
+    private static final Pattern IPV4_ADDRESS_PATTERN =
             Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3}):(\\d{1,5})");
 
     private RemotingMessageCodec() {}
@@ -293,14 +293,14 @@ final class RemotingMessageCodec {
             text = RemotingProperties.encode(few).getBytes(UTF_8);
             text = text.length > PROPERTIES_BYTES_MAX ? Arrays.copyOf(text, 0) : text;
         }
-        int total = FIXED_BYTES + host.bytes().size() + body.size() + name.length + text.length;
+        int total = FIXED_FIELDS_BYTES + host.bytes().size() + body.size() + name.length + text.length;
         ByteBuffer out = ByteBuffer.allocate(total);
         CRC32 crc = new CRC32();
         body.asReadOnlyByteBufferList().forEach(crc::update);
         out.putInt(total).putInt(MAGIC).putInt((int) crc.getValue() & Integer.MAX_VALUE);
         out.putInt(system.getQueueId()).putInt(own.getFlag());
         out.putLong(system.getQueueOffset()).putLong(id.position());
-        out.putInt(host.isIpv6() ? systemFlag | STORE_HOST_IPV6 : systemFlag);
+        out.putInt(host.isIpv6() ? systemFlag | STORE_HOST_IPV6_FLAG : systemFlag);
         out.putLong(millis(system.getBornTimestamp()));
         out.putLong(packIpv4AndPort(system.getBornHost()));
         out.putLong(millis(system.getStoreTimestamp()));
@@ -339,7 +339,7 @@ final class RemotingMessageCodec {
 
     /** Packs "IPv4:port" into 4 bytes of address and 4 of port. Returns 0 for other text, such as a host name. */
     private static long packIpv4AndPort(String host) {
-        Matcher address = ADDRESS.matcher(host);
+        Matcher address = IPV4_ADDRESS_PATTERN.matcher(host);
         if (!address.matches()) {
             return 0;
         }

@@ -88,7 +88,7 @@ public final class RemotingSendAdmission implements SendAdmission {
     }
 
     private Optional<UserQuota> quotaOf(String user) {
-        return quotas.of(() -> identity(user));
+        return quotas.quotaOf(() -> identity(user));
     }
 
     private Optional<BrokerError> quotaError(UserQuota quota) {

@@ -31,14 +31,14 @@ final class RemotingSendHandler {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** The upper bits of the sender ID of half messages. The lower bits hash the producer group and the topic. */
-    private static final long HALF_SENDER_PREFIX = 0x7fff_ffffL << 32;
+    private static final long HALF_MESSAGE_SENDER_ID_PREFIX = 0x7fff_ffffL << 32;
 
     private final RouteSource routes;
     private final InstantSource clock;
 
     private final RemotingClientRegistry clients;
-    private final OffsetMessageIds ids;
-    private final DedupSenderIdAllocator senders;
+    private final OffsetMessageIds offsetMessageIds;
+    private final DedupSenderIdAllocator senderIdAllocator;
     private final ConsumerSendBackHandler sendBackHandler;
 
     private final SendAdmission admission;
@@ -48,8 +48,8 @@ final class RemotingSendHandler {
     RemotingSendHandler(
             RouteSource routes,
             RemotingClientRegistry clients,
-            OffsetMessageIds ids,
-            DedupSenderIdAllocator senders,
+            OffsetMessageIds offsetMessageIds,
+            DedupSenderIdAllocator senderIdAllocator,
             ConsumerSendBackHandler sendBackHandler,
             SendAdmission admission,
             InstantSource clock) {
@@ -57,8 +57,8 @@ final class RemotingSendHandler {
         this.replySigner = new ReplyAddressSigner(admission::replySigningKeys, admission::signsReplyAddresses);
         this.unpacker = new SendUnpacker(new DecompressionRateLimiter(() -> MILLISECONDS.toNanos(clock.millis())));
         this.clients = clients;
-        this.ids = ids;
-        this.senders = senders;
+        this.offsetMessageIds = offsetMessageIds;
+        this.senderIdAllocator = senderIdAllocator;
         this.sendBackHandler = sendBackHandler;
         this.routes = routes;
 
@@ -107,7 +107,7 @@ final class RemotingSendHandler {
                             : message);
         };
         if (batch) {
-            unpacker.split(request, sent, convert);
+            unpacker.splitBatch(request, sent, convert);
         } else {
             convert.accept(sent);
         }
@@ -117,7 +117,7 @@ final class RemotingSendHandler {
         }
         SendRequest send = messages.build(
                 (systemFlag & RemotingMessageCodec.HALF_MESSAGE_FLAG) == 0
-                        ? senders.senderIdOf(messages.messageIds())
+                        ? senderIdAllocator.senderIdOf(messages.messageIds())
                         : halfMessageSenderId(group, sent, messages.messageIds()));
         // Copy the queue ID, so that the callback holds no reference to the parsed messages. They would otherwise stay
         // in memory without counting toward the memory limit, which covers only the serialized request.
@@ -137,8 +137,8 @@ final class RemotingSendHandler {
                                 half.properties().getOrDefault(RemotingProperties.UNIQUE_MESSAGE_ID, ""),
                                 half.bornMillis())
                         && !half.properties().containsKey(RemotingProperties.RESENT_TRANSACTION_MARKER)
-                ? HALF_SENDER_PREFIX | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
-                : senders.senderIdOf(ids);
+                ? HALF_MESSAGE_SENDER_ID_PREFIX | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
+                : senderIdAllocator.senderIdOf(ids);
     }
 
     private void respond(RemotingRequest request, String topic, int sentQueueId, List<MessageResult> results) {
@@ -154,7 +154,7 @@ final class RemotingSendHandler {
         MessageResult first = results.get(0);
         int queueId = first.queueId() == BrokerApi.UNKNOWN_QUEUE ? sentQueueId : first.queueId();
         Map<String, String> fields = new HashMap<>();
-        var offsetIds = results.stream().map(result -> ids.ofSentMessage(request, topic, queueId, result));
+        var offsetIds = results.stream().map(result -> offsetMessageIds.ofSentMessage(request, topic, queueId, result));
         fields.put("msgId", offsetIds.map(OffsetMessageIds.Id::text).collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
@@ -166,7 +166,9 @@ final class RemotingSendHandler {
                     // sends both fields back when it commits or rolls back.
                     fields.put(
                             "msgId",
-                            ids.ofPendingMessage(request, half.ticket()).text());
+                            offsetMessageIds
+                                    .ofPendingMessage(request, half.delayedMessageTicket())
+                                    .text());
                     fields.put("queueOffset", Long.toString(half.topicId()));
                 });
         fields.put(

@@ -54,7 +54,9 @@ final class ReplyAddressSigner {
             // Sign with the oldest key, because some brokers do not have the newer one yet while the cluster secret is
             // rotated.
             String token = signingEnabled.getAsBoolean()
-                    ? "token=" + token(signingKeys.get().get(0), new RemotingClientIdentity(user, client), properties)
+                    ? "token="
+                            + computeSignatureToken(
+                                    signingKeys.get().get(0), new RemotingClientIdentity(user, client), properties)
                             + ';'
                     : "";
             properties.put(RemotingProperties.REPLY_TO, USER_PREFIX + user + ';' + token + client);
@@ -82,8 +84,8 @@ final class ReplyAddressSigner {
         }
         byte[] given = String.valueOf(parts.group(2)).getBytes(UTF_8);
         if (signingKeys.get().stream()
-                .noneMatch(key ->
-                        MessageDigest.isEqual(token(key, client, properties).getBytes(UTF_8), given))) {
+                .noneMatch(key -> MessageDigest.isEqual(
+                        computeSignatureToken(key, client, properties).getBytes(UTF_8), given))) {
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.NO_PERMISSION,
                     "the reply address is not valid: copy the properties " + RemotingProperties.REPLY_TO + " and "
@@ -92,7 +94,8 @@ final class ReplyAddressSigner {
         return client;
     }
 
-    private static String token(byte[] key, RemotingClientIdentity client, Map<String, String> properties) {
+    private static String computeSignatureToken(
+            byte[] key, RemotingClientIdentity client, Map<String, String> properties) {
         // Join the signed fields with a character that no property value can contain, so that the result is
         // unambiguous.
         String signed = String.join("\2", client.user(), client.name(), properties.getOrDefault(CORRELATION_ID, ""));

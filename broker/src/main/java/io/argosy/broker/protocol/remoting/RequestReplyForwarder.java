@@ -85,13 +85,13 @@ final class RequestReplyForwarder {
      */
     static Message withBrokerGroup(Message message, Map<String, String> properties, RouteSource routes) {
         if (!properties.containsKey(RemotingProperties.REPLY_TO)
-                || routes.otherGroups().isEmpty()) {
+                || routes.remoteBrokerGroups().isEmpty()) {
             return message;
         }
         String sent = properties.getOrDefault(RemotingProperties.CLUSTER, "");
         String cluster = sent.startsWith(GROUP_PREFIX)
                 ? sent
-                : GROUP_PREFIX + routes.localGroups().get(0).name();
+                : GROUP_PREFIX + routes.localBrokerGroups().get(0).name();
         ClassicPart.Builder part = RemotingMessageProperties.of(message).toBuilder();
         part.addPropertiesBuilder().setName(RemotingProperties.CLUSTER).setValue(cluster);
         return RemotingMessageProperties.set(message.toBuilder(), part.build()).build();

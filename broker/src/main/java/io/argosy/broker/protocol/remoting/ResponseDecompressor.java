@@ -17,7 +17,7 @@ import java.util.Optional;
 final class ResponseDecompressor {
 
     /** The maximum decompressed size of one response. A single message may exceed it. */
-    private static final int BYTES_MAX = ClientListenerFactory.BODY_BYTES_MAX;
+    private static final int DECOMPRESSED_BYTES_MAX = ClientListenerFactory.BODY_BYTES_MAX;
 
     private final RemotingRequest request;
     private final ByteBudget responseBudget;
@@ -25,11 +25,11 @@ final class ResponseDecompressor {
 
     ResponseDecompressor(RemotingRequest request) {
         this.request = request;
-        this.responseBudget = request.connection.responseMemory();
+        this.responseBudget = request.connection.responseMemoryBudget();
     }
 
     /** Ignores the response memory limit. An uncompressed, corrupt or oversized message is returned unchanged. */
-    static Message decompressUnmetered(Message message) {
+    static Message decompressIgnoringMemoryBudget(Message message) {
         return message.toBuilder()
                 .setBody(MessageBodyDecoder.decode(message, MessageBodyDecoder.BYTES_MAX))
                 .build();
@@ -40,7 +40,7 @@ final class ResponseDecompressor {
         if (message.getSystemProperties().getBodyEncoding() != Encoding.GZIP) {
             return Optional.of(message);
         }
-        int left = decompressedBytes == 0 ? MessageBodyDecoder.BYTES_MAX : BYTES_MAX - decompressedBytes;
+        int left = decompressedBytes == 0 ? MessageBodyDecoder.BYTES_MAX : DECOMPRESSED_BYTES_MAX - decompressedBytes;
         if (left <= 0 || responseBudget.isFull()) {
             return Optional.empty();
         }

@@ -19,10 +19,10 @@ import java.util.function.Consumer;
  * Decompresses the body of a remoting send and splits a batch into messages. Enforces the size limits of a request and
  * the sender's decompression rate limit.
  */
-record SendUnpacker(DecompressionRateLimiter decompression) {
+record SendUnpacker(DecompressionRateLimiter decompressionLimiter) {
 
     /** The CPU cost of unpacking one message, charged as bytes against the sender's decompression rate limit. */
-    private static final int MESSAGE_COST_BYTES = 1 << 10;
+    private static final int RATE_LIMIT_BYTES_PER_MESSAGE = 1 << 10;
 
     /** Each message in a batch starts with its size and two unused numbers. */
     private static final int SKIPPED_HEADER_BYTES = 3 * Integer.BYTES;
@@ -36,7 +36,7 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
         if ((systemFlag & BodyDecompressor.COMPRESSED_FLAG) == 0) {
             return request.frame.body();
         }
-        int bytesMax = (int) Math.min(ClientListenerFactory.BODY_BYTES_MAX, allowedBytes(request));
+        int bytesMax = (int) Math.min(ClientListenerFactory.BODY_BYTES_MAX, allowedDecompressedBytes(request));
         ByteString body;
         try {
             body = BodyDecompressor.decompress(request.frame.body(), systemFlag, bytesMax);
@@ -64,10 +64,10 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
      * @throws RemotingResponseCode.RejectedException if the batch is malformed or has too many messages, or the sender
      *     has exceeded its decompression rate limit
      */
-    void split(RemotingRequest request, SentMessage batch, Consumer<SentMessage> messages) {
+    void splitBatch(RemotingRequest request, SentMessage batch, Consumer<SentMessage> messages) {
         int count = countMessages(batch.body().asReadOnlyByteBuffer());
-        long costBytes = (long) count * MESSAGE_COST_BYTES;
-        if (costBytes > allowedBytes(request)) {
+        long costBytes = (long) count * RATE_LIMIT_BYTES_PER_MESSAGE;
+        if (costBytes > allowedDecompressedBytes(request)) {
             throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT);
         }
         chargeDecompression(request, costBytes);
@@ -120,13 +120,13 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
         in.position(in.position() + bytes);
     }
 
-    private long allowedBytes(RemotingRequest request) {
-        return decompression.allowedBytes(
+    private long allowedDecompressedBytes(RemotingRequest request) {
+        return decompressionLimiter.allowedBytes(
                 request.user, request.connection.client(), request.frame.body().size());
     }
 
     private void chargeDecompression(RemotingRequest request, long expandedBytes) {
-        decompression.charge(
+        decompressionLimiter.recordDecompressedBytes(
                 request.user, request.connection.client(), request.frame.body().size(), expandedBytes);
     }
 }

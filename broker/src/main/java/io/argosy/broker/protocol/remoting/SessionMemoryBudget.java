@@ -18,10 +18,10 @@ import java.util.Optional;
 final class SessionMemoryBudget {
 
     /** The estimated memory per registered producer or consumer group, including its two long-running calls. */
-    private static final int GROUP_BYTES = 4 << 10;
+    private static final int ESTIMATED_BYTES_PER_GROUP = 4 << 10;
 
     /** The estimated memory of the objects of one subscription. */
-    private static final int SUBSCRIPTION_BYTES = 256;
+    private static final int ESTIMATED_BYTES_PER_SUBSCRIPTION = 256;
 
     /** An upper bound on the ratio of a string's size in memory to its serialized size. */
     private static final int STRING_MEMORY_FACTOR = 2;
@@ -58,10 +58,11 @@ final class SessionMemoryBudget {
     }
 
     private static long sizeBytes(String id, Settings settings) {
-        return GROUP_BYTES
+        return ESTIMATED_BYTES_PER_GROUP
                 + (long) CLIENT_ID_COPIES * id.length()
                 + (long) STRING_MEMORY_FACTOR * settings.getSerializedSize()
-                + (long) SUBSCRIPTION_BYTES * settings.getSubscription().getSubscriptionsCount();
+                + (long) ESTIMATED_BYTES_PER_SUBSCRIPTION
+                        * settings.getSubscription().getSubscriptionsCount();
     }
 
     void release(String id) {

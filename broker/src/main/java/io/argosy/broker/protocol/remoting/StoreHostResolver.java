@@ -38,7 +38,7 @@ final class StoreHostResolver {
 
     /** Returns the address of the routes' master, preferably IPv4; empty until it resolves to a usable one. */
     Optional<HostAddress> advertisedAddress() {
-        List<RouteSource.BrokerGroup> own = routes.localGroups();
+        List<RouteSource.BrokerGroup> own = routes.localBrokerGroups();
         if (own.isEmpty() || own.get(0).replicas().isEmpty()) {
             return Optional.empty();
         }

@@ -74,7 +74,7 @@ final class SubscriptionVersions {
 
     /** None if the response is invalid; the consumer's pulls are then rejected until its next heartbeat. */
     private static List<RemotingJson> subscriptionsIn(RemotingFrame response) {
-        if (response.code() != SUCCESS || response.body().size() > RemotingRequest.TEXT_BYTES_MAX) {
+        if (response.code() != SUCCESS || response.body().size() > RemotingRequest.JSON_BODY_BYTES_MAX) {
             return List.of();
         }
         try {

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.broker.protocol.remoting.ResponseDecompressor.decompressUnmetered;
+import static io.argosy.broker.protocol.remoting.ResponseDecompressor.decompressIgnoringMemoryBudget;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.RecallHandle;
@@ -34,7 +34,7 @@ final class TransactionCheckSender {
         ClassicPart own = RemotingMessageProperties.of(message);
         decodeTransactionId(question.getTransactionId()).ifPresent(half -> {
             String id = message.getSystemProperties().getMessageId();
-            OffsetMessageIds.Id offsetId = ids.forTransactionCheck(producer, half.ticket());
+            OffsetMessageIds.Id offsetId = ids.forTransactionCheck(producer, half.delayedMessageTicket());
             Map<String, String> properties =
                     RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER_NAME);
             properties.put(RemotingProperties.HALF_MESSAGE, "true");
@@ -48,7 +48,7 @@ final class TransactionCheckSender {
             // Decompress the body for the remoting producer. It is compressed if a gRPC client sent the message under
             // this producer group's name.
             ByteString body = RemotingMessageCodec.encode(
-                    decompressUnmetered(message),
+                    decompressIgnoringMemoryBudget(message),
                     topic,
                     properties,
                     RemotingMessageCodec.HALF_MESSAGE_FLAG,

@@ -36,7 +36,7 @@ record TransactionCheckTargets(
     static String groupOf(Namespaces namespaces, String topic, Message half) {
         String group = RemotingMessageProperties.property(half, RemotingProperties.PRODUCER_GROUP)
                 .orElse("");
-        return group.isEmpty() ? "" : Namespaces.join(namespaces.of(topic), group);
+        return group.isEmpty() ? "" : Namespaces.join(namespaces.isolatedNamespaceOf(topic), group);
     }
 
     @Override
@@ -71,14 +71,14 @@ record TransactionCheckTargets(
     }
 
     @Override
-    public OfferResult offer(String producer, String user, TelemetryCommand command, AccessClaim needs) {
+    public OfferResult trySendCommand(String producer, String user, TelemetryCommand command, AccessClaim needs) {
         String topic = needs.writeTopics().get(0);
         String group = groupOf(
                 namespaces.get(),
                 topic,
                 command.getRecoverOrphanedTransactionCommand().getMessage());
         if (!producer.startsWith(PRODUCER_GROUP_ID_PREFIX)) {
-            return group.isEmpty() ? grpcStreams.offer(producer, user, command, needs) : OfferResult.GONE;
+            return group.isEmpty() ? grpcStreams.trySendCommand(producer, user, command, needs) : OfferResult.GONE;
         }
         return producer.equals(PRODUCER_GROUP_ID_PREFIX + group)
                 ? remoting.sendTransactionCheck(group, topic, user, command.getRecoverOrphanedTransactionCommand())

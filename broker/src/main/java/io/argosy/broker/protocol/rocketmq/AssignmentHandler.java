@@ -31,7 +31,7 @@ public record AssignmentHandler(QueueAssignmentApi assignments)
                 request.getHeldList(),
                 Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMillis())),
                 request.getLeaving());
-        Completion<BitSet> completion = sink.unary(queues -> ShareQueuesResponse.newBuilder()
+        Completion<BitSet> completion = sink.unaryCallback(queues -> ShareQueuesResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .addAllQueues(queues.stream().boxed().toList())
                 .build());

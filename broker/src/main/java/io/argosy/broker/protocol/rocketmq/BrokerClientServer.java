@@ -63,7 +63,7 @@ public final class BrokerClientServer implements AutoCloseable {
     private final DrainForwardedProducers forwardedProducers;
     private final Optional<RemotingHandlerWiring> remoting;
     private final RelayService relayService;
-    private final ClientLivenessReporter reports;
+    private final ClientLivenessReporter livenessReporter;
     private final TransactionCheckPoller checkPoller;
     private final LeaderlessPortCloser portCloser;
     private final TelemetryStreamHandler telemetry;
@@ -88,7 +88,7 @@ public final class BrokerClientServer implements AutoCloseable {
             ClientPortTls tls,
             Map<String, LeaderOnlyRpcMethod> leaderMethodsByName,
             RelayLimits limits,
-            StartupCatchUpStatus catchUp,
+            StartupCatchUpStatus catchUpStatus,
             BooleanSupplier othersCanElectLeader,
             Optional<RemotingHandlerWiring.Dependencies> remoting,
             List<ClientProtocol> protocols) {
@@ -117,7 +117,7 @@ public final class BrokerClientServer implements AutoCloseable {
         RouteAndHeartbeatHandler localCalls =
                 new RouteAndHeartbeatHandler(new RouteEncoder(services.routes()), telemetry);
         router = new ClientCallRouter(services, dependencies, localCalls, newClients, this::relayConnection);
-        reports = new ClientLivenessReporter(services, this::relayConnection, this::connectedReplicas);
+        livenessReporter = new ClientLivenessReporter(services, this::relayConnection, this::connectedReplicas);
         forwarder = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
         forwardedProducers = new DrainForwardedProducers(services.clock());
         ClientGrpcServiceFactory calls = new ClientGrpcServiceFactory(
@@ -154,7 +154,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 address ->
                         createServer(address, remoting.map(RemotingHandlerWiring::dispatcher), List.of(messaging, own)),
                 services.leadership(),
-                dependencies.catchUp(),
+                dependencies.catchUpStatus(),
                 dependencies.othersCanElectLeader(),
                 dependencies.limits().leaderlessTimeMax(),
                 () -> {
@@ -169,7 +169,7 @@ public final class BrokerClientServer implements AutoCloseable {
         ClientAuthorizer authorizer = services.authorizer();
         AuthenticationResult identity =
                 dependencies.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
-                        ? authorizer.identifyRelayed(headers)
+                        ? authorizer.identifyForwardedClient(headers)
                         : authorizer.identify(headers);
         Optional<Status> rejection = authorizer.identityError(identity).map(error -> ErrorStatusMapper.of(error));
         return new HeaderAuthResult(identity, rejection.isPresent(), rejection);
@@ -194,7 +194,7 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Returns the UUID of this replica's broker group, if the group has the given name. */
     private Optional<ByteString> localGroupUuid(String name) {
-        return services.routes().localGroups().stream()
+        return services.routes().localBrokerGroups().stream()
                 .filter(group -> group.name().equals(name))
                 .flatMap(group -> group.groupUuid().stream())
                 .map(DescribeClusterService::uuidToBytes)
@@ -203,7 +203,7 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */
     private List<ReplicaId> connectedReplicas() {
-        return services.routes().localGroups().stream()
+        return services.routes().localBrokerGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
@@ -217,7 +217,8 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Describes the connected remoting producers, unless a load balancer chooses their replica instead of the routes. */
     public RemotingProducers remotingProducers() {
-        boolean balanced = services.routes().localGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
+        boolean balanced = services.routes().localBrokerGroups().stream()
+                .anyMatch(RouteSource.BrokerGroup::replicasShareOneAddress);
         return remoting.filter(remoting -> !balanced)
                 .map(remoting -> remoting.describeProducers(services.timers().nanoTime()))
                 .orElse(RemotingProducers.getDefaultInstance());
@@ -261,7 +262,7 @@ public final class BrokerClientServer implements AutoCloseable {
      */
     public void start() throws IOException {
         portCloser.start();
-        reports.start();
+        livenessReporter.start();
         checkPoller.start();
     }
 
@@ -292,7 +293,7 @@ public final class BrokerClientServer implements AutoCloseable {
 
     @Override
     public void close() {
-        reports.stop();
+        livenessReporter.stop();
         checkPoller.stop();
         portCloser.closeNow();
         relayChannels.close();

@@ -43,7 +43,7 @@ record BrokerSessionAuthorizer(
 
     @Override
     public Optional<Status> connectionAuthorizationError(ClientHeaders headers, ClientConnection connection) {
-        return quotas.of(() -> identify(headers))
+        return quotas.quotaOf(() -> identify(headers))
                 .filter(quota -> !quota.admitsConnection(connection))
                 .map(quota -> ErrorStatusMapper.of(quota.reject(Quota.CONNECTIONS)));
     }

@@ -78,19 +78,19 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                             client, connection, call.headers().forwarded()));
             if (problem.isPresent()) {
                 call.reject(
-                        ErrorStatusMapper.code(problem.get().code()),
+                        ErrorStatusMapper.toRocketMqCode(problem.get().code()),
                         problem.get().text());
                 return;
             }
             clientIdLimiter.register(client, connection);
         }
-        Optional<UserQuota> quota = services.quotas().of(() -> identity);
+        Optional<UserQuota> quota = services.quotas().quotaOf(() -> identity);
         if (quota.isPresent() && !quota.get().admitsConnection(connection)) {
             BrokerError rejection = quota.get().reject(Quota.CONNECTIONS);
             // Delay the rejection, because some clients retry immediately.
             timers().schedule(
                             UserQuotaRegistry.REJECT_DELAY_NANOS,
-                            () -> call.reject(ErrorStatusMapper.code(rejection.code()), rejection.text()));
+                            () -> call.reject(ErrorStatusMapper.toRocketMqCode(rejection.code()), rejection.text()));
             return;
         }
         dispatcher(connection).accept(call, identity, method);
@@ -108,7 +108,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         if (call.method() == ClientRpcMethod.QUERY_ASSIGNMENT) {
             dispatcher(call.connection()).shutdownDetector().onAssignmentQuery(client);
         } else {
-            dispatcher(call.connection()).endReceives(client);
+            dispatcher(call.connection()).endReceiveCalls(client);
         }
     }
 
@@ -132,7 +132,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         dispatchers.values().forEach(LeaderCallDispatcher::startRedirecting);
     }
 
-    RelayStream relayTo(ReplicaId leader, LeaderCallDispatcher dispatcher) {
+    RelayStream newRelayStream(ReplicaId leader, LeaderCallDispatcher dispatcher) {
         return new RelayStream(leader, dispatcher, relayConnections.apply(leader), timers());
     }
 

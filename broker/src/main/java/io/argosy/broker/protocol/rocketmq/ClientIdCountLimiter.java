@@ -26,7 +26,7 @@ final class ClientIdCountLimiter {
     private final ClientRegistry clients;
 
     /** The {@link ClientKey client keys} seen on each connection. */
-    private final Map<ClientConnection, Set<String>> onConnections = new ConcurrentHashMap<>();
+    private final Map<ClientConnection, Set<String>> clientIdsByConnection = new ConcurrentHashMap<>();
 
     ClientIdCountLimiter(ClientRegistry clients) {
         this.clients = clients;
@@ -34,26 +34,26 @@ final class ClientIdCountLimiter {
 
     /** Registers a client's first call on the connection. The registry is notified when the connection closes. */
     void register(String client, ClientConnection connection) {
-        Set<String> all = clientsOn(connection);
+        Set<String> all = clientIdsOf(connection);
         all.add(client);
         clients.touch(client, connection);
-        if (onConnections.get(connection) != all) { // The connection has closed meanwhile.
+        if (clientIdsByConnection.get(connection) != all) { // The connection has closed meanwhile.
             clients.onConnectionEnded(client, connection);
         }
     }
 
-    private Set<String> clientsOn(ClientConnection connection) {
-        Set<String> known = onConnections.get(connection);
+    private Set<String> clientIdsOf(ClientConnection connection) {
+        Set<String> known = clientIdsByConnection.get(connection);
         if (known != null) {
             return known;
         }
         Set<String> fresh = ConcurrentHashMap.newKeySet(1);
-        Set<String> other = onConnections.putIfAbsent(connection, fresh);
+        Set<String> other = clientIdsByConnection.putIfAbsent(connection, fresh);
         if (other != null) {
             return other;
         }
         connection.onClosed(() -> {
-            onConnections.remove(connection);
+            clientIdsByConnection.remove(connection);
             fresh.forEach(client -> clients.onConnectionEnded(client, connection));
         });
         return fresh;
@@ -66,7 +66,7 @@ final class ClientIdCountLimiter {
      * @return the error if the client is not admitted
      */
     Optional<BrokerError> checkLimits(String client, ClientConnection connection, boolean ofServer) {
-        Set<String> all = clientsOn(connection);
+        Set<String> all = clientIdsOf(connection);
         if (all.contains(client)) {
             return Optional.empty();
         }

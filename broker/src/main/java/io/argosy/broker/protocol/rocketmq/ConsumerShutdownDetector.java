@@ -21,7 +21,7 @@ final class ConsumerShutdownDetector {
     private final Consumer<String> endLongPolls;
 
     /** The time of each active consumer's last assignment query, by client key. Guarded by this. */
-    private final Map<String, Long> lastQueryNanos = new HashMap<>(2);
+    private final Map<String, Long> lastAssignmentQueryNanos = new HashMap<>(2);
 
     /**
      * @param endLongPolls ends the open receive calls of the given consumer; called on the timer thread when that
@@ -35,7 +35,7 @@ final class ConsumerShutdownDetector {
     /** Records that the consumer has queried its queue assignment, which shows that it is not shutting down. */
     void onAssignmentQuery(String client) {
         synchronized (this) {
-            if (lastQueryNanos.put(client, timers.nanoTime()) != null) {
+            if (lastAssignmentQueryNanos.put(client, timers.nanoTime()) != null) {
                 return;
             }
         }
@@ -43,15 +43,15 @@ final class ConsumerShutdownDetector {
     }
 
     private void scheduleCheck(long nanos, String client) {
-        timers.schedule(nanos, () -> check(client));
+        timers.schedule(nanos, () -> checkIdleTimeout(client));
     }
 
-    private void check(String client) {
+    private void checkIdleTimeout(String client) {
         long leftNanos;
         synchronized (this) {
-            leftNanos = lastQueryNanos.getOrDefault(client, 0L) + IDLE_TIMEOUT_NANOS - timers.nanoTime();
+            leftNanos = lastAssignmentQueryNanos.getOrDefault(client, 0L) + IDLE_TIMEOUT_NANOS - timers.nanoTime();
             if (leftNanos <= 0) {
-                lastQueryNanos.remove(client);
+                lastAssignmentQueryNanos.remove(client);
             }
         }
         if (leftNanos > 0) {

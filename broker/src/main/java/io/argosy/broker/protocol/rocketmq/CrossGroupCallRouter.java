@@ -31,14 +31,14 @@ record CrossGroupCallRouter(
     public void accept(IncomingCall call) {
         // A send request never names a broker group and may be large, so do not parse it for one.
         if (call.method() == ClientRpcMethod.SEND_MESSAGE) {
-            send(call);
+            routeSend(call);
             return;
         }
         // A call is forwarded at most once.
-        List<BrokerGroup> others = call.headers().forwarded() ? List.of() : routes.otherGroups();
+        List<BrokerGroup> others = call.headers().forwarded() ? List.of() : routes.remoteBrokerGroups();
         Optional<BrokerGroup> group = others.isEmpty()
                 ? Optional.empty()
-                : RequestOwnerGroupResolver.of(call).referencedGroup(others);
+                : RequestOwnerGroupResolver.of(call).brokerGroupReferencedByRequest(others);
         if (group.isPresent()) {
             forwarder.forward(call, group.get());
         } else {
@@ -46,7 +46,7 @@ record CrossGroupCallRouter(
         }
     }
 
-    private void send(IncomingCall call) {
+    private void routeSend(IncomingCall call) {
         Optional<BrokerGroup> group = routes.isDraining() && canForwardSends(call.headers())
                 ? fallbackGroup(
                         routes,
@@ -78,12 +78,12 @@ record CrossGroupCallRouter(
      * messages must be stored locally. A client always gets the same substitute, so that its retries are deduplicated.
      */
     static Optional<BrokerGroup> fallbackGroup(RouteSource routes, String topic, String clientId) {
-        List<TopicQueues> places = routes.placements(topic);
+        List<TopicQueues> places = routes.queuesPerBrokerGroup(topic);
         if (places.stream().anyMatch(place -> place.group().draining() && !place.canRedirectSends())) {
             return Optional.empty();
         }
         List<BrokerGroup> groups = places.stream()
-                .filter(TopicQueues::canTakeOverSends)
+                .filter(TopicQueues::canReplaceDrainingGroupForSends)
                 .map(TopicQueues::group)
                 .toList();
         return TopicPlacementPolicy.rankGroups(clientId, groups, BrokerGroup::name).stream()

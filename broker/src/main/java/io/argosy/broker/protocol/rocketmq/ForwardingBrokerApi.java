@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import static io.argosy.proto.v2.MessagingServiceGrpc.getPullMessageMethod;
 import static io.argosy.proto.v2.MessagingServiceGrpc.getQueryOffsetMethod;
-import static io.argosy.server.remoting.RemotingRequest.resource;
+import static io.argosy.server.remoting.RemotingRequest.toGrpcResource;
 import static io.argosy.wire.protocol.ProtoTimes.toProto;
 
 import com.google.protobuf.ByteString;
@@ -85,10 +85,10 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
      * request, it holds the sender ID. In a send response, it holds the message's location. In a consumer's request, it
      * marks the consumer as a remoting client.
      */
-    private static final int REMOTING_FIELD = PullHandlers.REMOTING_FIELD;
+    private static final int REMOTING_EXTENSION_FIELD_NUMBER = PullHandlers.REMOTING_EXTENSION_FIELD_NUMBER;
 
-    private static final UnknownFieldSet REMOTING_CONSUMER =
-            remotingField(Field.newBuilder().addVarint(1)).build();
+    private static final UnknownFieldSet REMOTING_CONSUMER_MARKER =
+            remotingExtensionField(Field.newBuilder().addVarint(1)).build();
 
     @Override
     public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
@@ -96,7 +96,7 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
         // SendMessageRequest.messages, produces a valid request without parsing any message.
         Field.Builder messages = Field.newBuilder();
         request.messages().forEach(message -> messages.addLengthDelimited(UnsafeByteOperations.unsafeWrap(message)));
-        UnknownFieldSet fields = remotingField(Field.newBuilder().addFixed64(request.senderId()))
+        UnknownFieldSet fields = remotingExtensionField(Field.newBuilder().addFixed64(request.senderId()))
                 .addField(SendMessageRequest.MESSAGES_FIELD_NUMBER, messages.build())
                 .build();
         originalRequest.callGrpcMethod(
@@ -112,8 +112,9 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
         for (SendResultEntry entry : response.getEntriesList()) {
             // The location of a stored message has two values: the queue ID, and the number that stands for the topic
             // in message IDs. Leaders of older versions omit the second value or both.
-            List<Long> location =
-                    entry.getUnknownFields().getField(REMOTING_FIELD).getVarintList();
+            List<Long> location = entry.getUnknownFields()
+                    .getField(REMOTING_EXTENSION_FIELD_NUMBER)
+                    .getVarintList();
             results.add(new MessageResult(
                     entry.getMessageIdBytes().asReadOnlyByteBuffer(),
                     ErrorStatusMapper.toBrokerError(entry.getStatus()),
@@ -133,16 +134,16 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
         PullMessageRequest.Builder pull = PullMessageRequest.newBuilder()
-                .setGroup(resource(request.group()))
+                .setGroup(toGrpcResource(request.group()))
                 .setMessageQueue(toMessageQueue(request.queue()))
                 .setOffset(request.offset())
                 .setBatchSize(request.messagesMax())
-                .setUnknownFields(remotingMarker(request.mode() == PullMode.REMOTING_CONSUMER));
+                .setUnknownFields(markerIfRemotingConsumer(request.mode() == PullMode.REMOTING_CONSUMER));
         pull.getFilterExpressionBuilder()
                 .setType(request.filter().sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(request.filter().text());
         pull.setLongPollingTimeout(toProto(request.waitMax()));
-        originalRequest.callStreaming(
+        originalRequest.startInProcessStreamingCall(
                 getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
                     try {
                         completion.complete(toPullResult(request, responses));
@@ -205,10 +206,10 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void commit(CallContext context, GroupQueue queue, long offset, Completion<EmptyResult> completion) {
         UpdateOffsetRequest update = UpdateOffsetRequest.newBuilder()
-                .setGroup(resource(queue.group()))
+                .setGroup(toGrpcResource(queue.group()))
                 .setMessageQueue(toMessageQueue(queue.queue()))
                 .setOffset(offset)
-                .setUnknownFields(remotingMarker(queue.remoting()))
+                .setUnknownFields(markerIfRemotingConsumer(queue.usesRemotingProtocol()))
                 .build();
         call(context, MessagingServiceGrpc.getUpdateOffsetMethod(), update, completion, reply -> EmptyResult.DONE);
     }
@@ -216,9 +217,9 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void fetchCommitted(CallContext context, GroupQueue queue, Completion<Long> completion) {
         GetOffsetRequest get = GetOffsetRequest.newBuilder()
-                .setGroup(resource(queue.group()))
+                .setGroup(toGrpcResource(queue.group()))
                 .setMessageQueue(toMessageQueue(queue.queue()))
-                .setUnknownFields(remotingMarker(queue.remoting()))
+                .setUnknownFields(markerIfRemotingConsumer(queue.usesRemotingProtocol()))
                 .build();
         call(context, MessagingServiceGrpc.getGetOffsetMethod(), get, completion, reply -> reply.getOffset());
     }
@@ -235,12 +236,13 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion) {
         WatchMembersRequest.Builder watch = WatchMembersRequest.newBuilder()
-                .setGroup(resource(request.group()))
+                .setGroup(toGrpcResource(request.group()))
                 .setMember(request.member())
-                .setConnection(request.connection())
+                .setConnection(request.connectionId())
                 .addAllKnown(request.knownMembers())
-                .addAllTopics(
-                        request.topics().stream().map(RemotingRequest::resource).toList())
+                .addAllTopics(request.topics().stream()
+                        .map(RemotingRequest::toGrpcResource)
+                        .toList())
                 .addAllFilters(request.filters())
                 .setReplicaId(request.replicaId())
                 .setAddress(request.address())
@@ -260,11 +262,11 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void lock(CallContext context, LockRequest request, Completion<List<Integer>> completion) {
         LockQueuesRequest.Builder lock = LockQueuesRequest.newBuilder()
-                .setGroup(resource(request.group()))
+                .setGroup(toGrpcResource(request.group()))
                 .setMember(request.member())
                 .setUnlock(request.unlock());
         for (QueueName queue : request.queues()) {
-            lock.addQueuesBuilder().setTopic(resource(queue.topic())).setQueueId(queue.queueId());
+            lock.addQueuesBuilder().setTopic(toGrpcResource(queue.topic())).setQueueId(queue.queueId());
         }
         call(context, ClassicGrpc.getLockQueuesMethod(), lock.build(), completion, reply -> reply.getLockedList());
     }
@@ -272,7 +274,7 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void createIfAbsent(CallContext context, String topic, int queueCount, Completion<EmptyResult> completion) {
         EnsureTopicRequest ensure = EnsureTopicRequest.newBuilder()
-                .setTopic(resource(topic))
+                .setTopic(toGrpcResource(topic))
                 .setQueueCount(queueCount)
                 .build();
         call(context, ClassicGrpc.getEnsureTopicMethod(), ensure, completion, reply -> EmptyResult.DONE);
@@ -281,9 +283,9 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
     @Override
     public void copyToDlq(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
         BuryCopyRequest copy = BuryCopyRequest.newBuilder()
-                .setGroup(resource(request.group()))
-                .setTopic(resource(request.source().topic()))
-                .setNamedOrigin(resource(request.claimedOriginTopic()))
+                .setGroup(toGrpcResource(request.group()))
+                .setTopic(toGrpcResource(request.source().topic()))
+                .setNamedOrigin(toGrpcResource(request.claimedOriginTopic()))
                 .setQueueId(request.source().queueId())
                 .setOffset(request.offset())
                 .setMessage(UnsafeByteOperations.unsafeWrap(request.message()))
@@ -317,16 +319,16 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
 
     private static MessageQueue toMessageQueue(QueueName queue) {
         return MessageQueue.newBuilder()
-                .setTopic(resource(queue.topic()))
+                .setTopic(toGrpcResource(queue.topic()))
                 .setId(queue.queueId())
                 .build();
     }
 
-    private static UnknownFieldSet remotingMarker(boolean remotingConsumer) {
-        return remotingConsumer ? REMOTING_CONSUMER : UnknownFieldSet.getDefaultInstance();
+    private static UnknownFieldSet markerIfRemotingConsumer(boolean remotingConsumer) {
+        return remotingConsumer ? REMOTING_CONSUMER_MARKER : UnknownFieldSet.getDefaultInstance();
     }
 
-    private static UnknownFieldSet.Builder remotingField(Field.Builder value) {
-        return UnknownFieldSet.newBuilder().addField(REMOTING_FIELD, value.build());
+    private static UnknownFieldSet.Builder remotingExtensionField(Field.Builder value) {
+        return UnknownFieldSet.newBuilder().addField(REMOTING_EXTENSION_FIELD_NUMBER, value.build());
     }
 }

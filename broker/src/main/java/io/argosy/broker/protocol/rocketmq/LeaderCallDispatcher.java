@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * last. If this replica is the leader, a call runs locally. Otherwise it is forwarded to the leader over a gRPC stream.
  * While there is no leader, calls wait in a queue.
  *
- * <p>Only {@link #dispatchQueuedCalls} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextStep} chooses, one at
+ * <p>Only {@link #dispatchQueuedCalls} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextDispatchAction} chooses, one at
  * a time. A call that must be retried (not leader, broken connection, leader change) returns to its original position
  * in the queue. Calls arrive, complete and are cancelled on different network threads, and each change is only a few
  * field writes. The class therefore uses a lock instead of an owner thread.
@@ -33,7 +33,7 @@ final class LeaderCallDispatcher {
     private static final Logger log = LoggerFactory.getLogger(LeaderCallDispatcher.class);
 
     private final ClientCallRouter router;
-    private final SerialRunner runner = new SerialRunner(this, this::nextStep);
+    private final SerialRunner runner = new SerialRunner(this, this::nextDispatchAction);
 
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> queuedCalls = new TreeMap<>();
@@ -53,12 +53,12 @@ final class LeaderCallDispatcher {
     private boolean closed;
 
     /** Whether the client has been told to connect to another replica. */
-    private boolean redirecting;
+    private boolean redirectingClient;
 
     /** The term and leader at the last retry. Dispatching pauses until they change or the backoff ends. */
     private View leadershipAtBackoff = View.NONE;
 
-    private long pauseEndNanos;
+    private long backoffEndNanos;
     private long backoffNanos;
 
     LeaderCallDispatcher(ClientCallRouter router) {
@@ -95,7 +95,7 @@ final class LeaderCallDispatcher {
     /** Rejects calls from now on instead of letting them wait for a leader, because the client port has closed. */
     void startRedirecting() {
         synchronized (this) {
-            redirecting = true;
+            redirectingClient = true;
         }
         dispatchQueuedCalls();
     }
@@ -113,7 +113,7 @@ final class LeaderCallDispatcher {
         }
     }
 
-    private Optional<Runnable> nextStep() {
+    private Optional<Runnable> nextDispatchAction() {
         View view = router.leadership().view();
         Optional<Runnable> retry = requeueFromOldLeader(view).or(this::retryWithoutLongPoll);
         if (retry.isPresent()) {
@@ -123,13 +123,13 @@ final class LeaderCallDispatcher {
             callsWithoutReservedMemory.clear();
             return Optional.empty();
         }
-        boolean paused = view.equals(leadershipAtBackoff) && router.nanoTime() - pauseEndNanos < 0;
+        boolean paused = view.equals(leadershipAtBackoff) && router.nanoTime() - backoffEndNanos < 0;
         if (!paused && view.isLeader()) {
             return Optional.of(dispatchLocally());
         }
         if (!paused && view.leader().isPresent()) {
             if (relay == null) {
-                RelayStream opened = router.relayTo(view.leader().get(), this);
+                RelayStream opened = router.newRelayStream(view.leader().get(), this);
                 relay = opened;
                 return Optional.of(opened::open);
             }
@@ -137,7 +137,8 @@ final class LeaderCallDispatcher {
                 return Optional.of(dispatchTo(relay));
             }
         }
-        boolean mustReject = redirecting && !view.isLeader() && view.leader().isEmpty();
+        boolean mustReject =
+                redirectingClient && !view.isLeader() && view.leader().isEmpty();
         return mustReject ? Optional.of(rejectWaitingCalls()) : startLeaderWaits();
     }
 
@@ -145,12 +146,12 @@ final class LeaderCallDispatcher {
         RoutedCall routed = takeFirstQueuedCall();
         Attempt attempt = new Attempt(routed);
         LocalResponseSink sink = new LocalResponseSink(this, attempt);
-        attempt.local = sink;
+        attempt.localSink = sink;
         routed.attempt = attempt;
         localCalls.add(routed);
         return () -> {
             try {
-                routed.method.handler().handle(routed.contextAt(router::nanoTime), routed.request(), sink);
+                routed.method.handler().handle(routed.contextWithElapsedTime(router::nanoTime), routed.request(), sink);
             } catch (RuntimeException e) {
                 log.error(
                         "leader request failed method={} clientId={}",
@@ -166,7 +167,7 @@ final class LeaderCallDispatcher {
 
     private Runnable dispatchTo(RelayStream stream) {
         RoutedCall routed = takeFirstQueuedCall();
-        if (routed.isFetch() && routed.call.responseMemory().isFull()) {
+        if (routed.isFetch() && routed.call.responseMemoryBudget().isFull()) {
             markDone(routed);
             return routed::rejectMemoryFull;
         }
@@ -232,7 +233,7 @@ final class LeaderCallDispatcher {
             if (routed.outcomeUnknown) {
                 routed.rejectOnLeaderTimeout();
             } else {
-                routed.rejectOverBudget();
+                routed.rejectLeaderWaitBufferFull();
             }
         }));
     }
@@ -265,7 +266,7 @@ final class LeaderCallDispatcher {
      * retried anywhere, and the former leader may still respond.
      */
     private Optional<Runnable> requeueFromOldLeader(View view) {
-        if (!view.isLeader() && view.leader().isEmpty() && !redirecting) {
+        if (!view.isLeader() && view.leader().isEmpty() && !redirectingClient) {
             return Optional.empty();
         }
         RelayStream left = relay;
@@ -308,7 +309,7 @@ final class LeaderCallDispatcher {
     }
 
     /** Records that a response begins. Returns false if it must be dropped because the call ended or was retried. */
-    synchronized boolean beginResponse(Attempt attempt) {
+    synchronized boolean tryStartResponse(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
             return false;
         }
@@ -374,13 +375,13 @@ final class LeaderCallDispatcher {
         if (!view.equals(leadershipAtBackoff)) {
             leadershipAtBackoff = view;
             backoffNanos = minNanos;
-        } else if (nowNanos - pauseEndNanos >= 0) {
-            boolean quietSince = nowNanos - pauseEndNanos > maxNanos;
+        } else if (nowNanos - backoffEndNanos >= 0) {
+            boolean quietSince = nowNanos - backoffEndNanos > maxNanos;
             backoffNanos = quietSince ? minNanos : Math.min(maxNanos, 2 * backoffNanos);
         } else {
             return;
         }
-        pauseEndNanos = nowNanos + backoffNanos;
+        backoffEndNanos = nowNanos + backoffNanos;
         router.timers().schedule(backoffNanos, this::dispatchQueuedCalls);
     }
 
@@ -422,7 +423,7 @@ final class LeaderCallDispatcher {
     }
 
     /** Ends the receive calls of a terminating client, which ignores further messages but may wait for its calls. */
-    void endReceives(String client) {
+    void endReceiveCalls(String client) {
         List<RoutedCall> open;
         synchronized (this) {
             open = receiveCalls.stream()
@@ -463,7 +464,7 @@ final class LeaderCallDispatcher {
 
     private static void cancelAttempt(Attempt attempt, @Nullable RelayStream stream) {
         notifyAbandoned(attempt);
-        if (attempt.local == null && stream != null) {
+        if (attempt.localSink == null && stream != null) {
             stream.cancel(attempt);
         }
     }
@@ -477,7 +478,7 @@ final class LeaderCallDispatcher {
     }
 
     private static void notifyAbandoned(Attempt attempt) {
-        LocalResponseSink sink = attempt.local;
+        LocalResponseSink sink = attempt.localSink;
         if (sink != null) {
             sink.onAbandoned();
         }

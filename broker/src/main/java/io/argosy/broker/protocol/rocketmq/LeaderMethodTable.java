@@ -58,7 +58,8 @@ public final class LeaderMethodTable {
     /** Returns the same methods, with the users' rate quotas applied. */
     public static Map<String, LeaderOnlyRpcMethod> withQuotas(BrokerServices services) {
         var methods = of(services.api(), services.group(), services.clock());
-        return RpcQuotaThrottler.of(methods, services.quotas(), services.timers(), services.throttledBytesMax());
+        return RpcQuotaThrottler.wrapWithQuotaChecks(
+                methods, services.quotas(), services.timers(), services.throttledBytesMax());
     }
 
     <Q> void addMethod(MethodDescriptor<Q, ?> method, LeaderRpcHandler.ParsedRequestHandler<Q> responses) {

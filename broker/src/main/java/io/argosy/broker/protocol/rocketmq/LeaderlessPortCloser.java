@@ -29,21 +29,21 @@ public final class LeaderlessPortCloser implements AutoCloseable {
      * How long a former leader keeps its client port open after noticing that it cannot reach a majority. It notices
      * that after one election timeout, so the port closes within two seconds in total.
      */
-    static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
+    static final Duration ISOLATED_LEADER_CLOSE_DELAY = Duration.ofMillis(800);
 
     /** The grace period for in-flight calls when the port closes. Longer than any call's wait for a leader. */
-    private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final long REOPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long REOPEN_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** How often a restarted replica checks whether it has caught up enough to open its client port. */
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long CATCH_UP_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final Logger log = LoggerFactory.getLogger(LeaderlessPortCloser.class);
 
-    private final Function<InetSocketAddress, Server> servers;
+    private final Function<InetSocketAddress, Server> serverFactory;
     private final LeadershipView leadership;
-    private final StartupCatchUpStatus catchUp;
+    private final StartupCatchUpStatus catchUpStatus;
     private final BooleanSupplier othersCanElectLeader;
     private final Duration leaderlessTimeMax;
     private final Runnable endStreams;
@@ -59,23 +59,23 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     private boolean stopped;
 
     /**
-     * @param servers builds an unstarted server for an address; a server can be started only once
+     * @param serverFactory builds an unstarted server for an address; a server can be started only once
      * @param othersCanElectLeader whether the other replicas are enough to elect a leader
      * @param endStreams ends the long-lived streams when the port closes
      */
     LeaderlessPortCloser(
             InetSocketAddress address,
-            Function<InetSocketAddress, Server> servers,
+            Function<InetSocketAddress, Server> serverFactory,
             LeadershipView leadership,
-            StartupCatchUpStatus catchUp,
+            StartupCatchUpStatus catchUpStatus,
             BooleanSupplier othersCanElectLeader,
             Duration leaderlessTimeMax,
             Runnable endStreams,
             MonotonicScheduler timers) {
         this.address = address;
-        this.servers = servers;
+        this.serverFactory = serverFactory;
         this.leadership = leadership;
-        this.catchUp = catchUp;
+        this.catchUpStatus = catchUpStatus;
         this.othersCanElectLeader = othersCanElectLeader;
         this.leaderlessTimeMax = leaderlessTimeMax;
         this.endStreams = endStreams;
@@ -84,12 +84,12 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     /** @throws IOException if the port cannot be bound */
     public synchronized void start() throws IOException {
-        Server server = servers.apply(address).start();
+        Server server = serverFactory.apply(address).start();
         openServer = Optional.of(server);
         // Replace port 0 with the bound port, so that reopening uses the same port.
         address = new InetSocketAddress(address.getAddress(), server.getPort());
-        leadership.onChange(() -> timers.schedule(0, this::check));
-        check();
+        leadership.onChange(() -> timers.schedule(0, this::openOrClosePort));
+        openOrClosePort();
     }
 
     public synchronized int port() {
@@ -132,7 +132,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
      * Opens or closes the client port, depending on whether a leader is known and this replica has caught up. Runs only
      * after a leadership change or at a deadline, so an idle broker does not wake up.
      */
-    private synchronized void check() {
+    private synchronized void openOrClosePort() {
         if (stopped) {
             return;
         }
@@ -142,15 +142,15 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         }
         if (view.isLeader() || view.leader().isPresent()) {
             leaderlessSinceNanos = OptionalLong.empty();
-            boolean lacksMuch = !view.isLeader() && catchUp.isFarBehind();
+            boolean lacksMuch = !view.isLeader() && catchUpStatus.isFarBehind();
             if (lacksMuch && openServer.isPresent()) {
                 log.info("client port closed until this replica has caught up port={}", address.getPort());
                 closePort();
             } else if (!lacksMuch && openServer.isEmpty()) {
                 reopen(view);
             }
-            if (!catchUp.isCaughtUp()) {
-                scheduleCheck(CHECK_NANOS);
+            if (!catchUpStatus.isCaughtUp()) {
+                scheduleCheck(CATCH_UP_CHECK_INTERVAL_NANOS);
             }
             return;
         }
@@ -162,7 +162,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         // another replica been elected instead, the term would have changed.
         boolean lostTheOthers =
                 termAsLeader.equals(OptionalLong.of(view.term())) && othersCanElectLeader.getAsBoolean();
-        Duration timeout = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessTimeMax;
+        Duration timeout = lostTheOthers ? ISOLATED_LEADER_CLOSE_DELAY : leaderlessTimeMax;
         long leftNanos = leaderlessSinceNanos.getAsLong() + timeout.toNanos() - nowNanos;
         if (leftNanos > 0) {
             scheduleCheck(leftNanos);
@@ -178,17 +178,17 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     private void scheduleCheck(long nanos) {
         nextCheck.ifPresent(MonotonicScheduler.Handle::cancel);
-        nextCheck = Optional.of(timers.schedule(nanos, this::check));
+        nextCheck = Optional.of(timers.schedule(nanos, this::openOrClosePort));
     }
 
     private void reopen(View view) {
         try {
-            openServer = Optional.of(servers.apply(address).start());
+            openServer = Optional.of(serverFactory.apply(address).start());
             log.info("client port open again port={} term={}", address.getPort(), view.term());
         } catch (IOException e) {
             // The previous listening socket may not be released yet.
             log.warn("client port cannot be opened port={} cause={}", address.getPort(), e.toString());
-            scheduleCheck(REOPEN_NANOS);
+            scheduleCheck(REOPEN_RETRY_NANOS);
         }
     }
 
@@ -197,7 +197,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
             server.shutdown();
             endStreams.run();
             closingServers.add(server);
-            timers.schedule(DRAIN_NANOS, () -> onDrained(server));
+            timers.schedule(DRAIN_TIMEOUT_NANOS, () -> onDrained(server));
         });
         openServer = Optional.empty();
     }

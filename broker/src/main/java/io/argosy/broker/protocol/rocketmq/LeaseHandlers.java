@@ -54,12 +54,13 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
                 toGroupTopic(request.getGroup(), request.getMessageQueue().getTopic()),
                 ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
                 ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, limit),
-                ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                ReceiveAndPullFieldCodec.longPollTimeout(
+                        request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 request.getAttemptId());
         // Clients expect this order: status, messages, delivery timestamp.
-        receiveAndAckApi.receive(context, decoded, sink.streaming(messages -> {
+        receiveAndAckApi.receive(context, decoded, sink.streamingCallback(messages -> {
             List<ByteString> responses = ReceiveAndPullFieldCodec.encodeResponses(RECEIVE_OK, messages, encoder);
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
             responses.add(ReceiveMessageResponse.newBuilder()
@@ -75,7 +76,7 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
         List<String> handles =
                 entries.stream().map(AckMessageEntry::getReceiptHandle).toList();
         GroupTopic source = toGroupTopic(request.getGroup(), request.getTopic());
-        receiveAndAckApi.ack(context, source, handles, sink.unary(invalid -> ackResponse(entries, invalid)));
+        receiveAndAckApi.ack(context, source, handles, sink.unaryCallback(invalid -> ackResponse(entries, invalid)));
     }
 
     private static AckMessageResponse ackResponse(List<AckMessageEntry> entries, BitSet invalid) {
@@ -91,7 +92,7 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
     }
 
     public void renew(CallContext context, RenewLeasesRequest request, ResponseSink sink) {
-        Completion<BitSet> completion = sink.unary(ended -> RenewLeasesResponse.newBuilder()
+        Completion<BitSet> completion = sink.unaryCallback(ended -> RenewLeasesResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .addAllEnded(ended.stream().boxed().toList())
                 .build());
@@ -110,7 +111,7 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 ConsumerFailureText.readFrom(request),
                 context.userAgent().startsWith(NODEJS_USER_AGENT));
-        Completion<String> completion = sink.unary(handle -> ChangeInvisibleDurationResponse.newBuilder()
+        Completion<String> completion = sink.unaryCallback(handle -> ChangeInvisibleDurationResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setReceiptHandle(handle)
                 .build());
@@ -118,9 +119,10 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
     }
 
     public void deadLetter(CallContext context, ForwardMessageToDeadLetterQueueRequest request, ResponseSink sink) {
-        Completion<EmptyResult> completion = sink.unary(done -> ForwardMessageToDeadLetterQueueResponse.newBuilder()
-                .setStatus(Statuses.OK)
-                .build());
+        Completion<EmptyResult> completion =
+                sink.unaryCallback(done -> ForwardMessageToDeadLetterQueueResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .build());
         receiveAndAckApi.deadLetter(
                 context, toGroupTopic(request.getGroup(), request.getTopic()), request.getReceiptHandle(), completion);
     }

@@ -21,7 +21,7 @@ final class LocalResponseSink implements ResponseSink {
 
     @Override
     public void next(ByteString response) {
-        if (dispatcher.beginResponse(attempt)) {
+        if (dispatcher.tryStartResponse(attempt)) {
             attempt.routed.respond(response);
         }
     }

@@ -64,7 +64,7 @@ public final class ProducerRpcMethods {
             publisher.send(
                     context,
                     new AtomicSendRequest(messages, request.getQueueIdsList(), acknowledged),
-                    sink.unary(ProducerRpcMethods::atomicSendResponse));
+                    sink.unaryCallback(ProducerRpcMethods::atomicSendResponse));
         };
     }
 
@@ -80,7 +80,7 @@ public final class ProducerRpcMethods {
         return (context, request, sink) -> messages.recall(
                 context,
                 request.getRecallHandle(),
-                sink.unary(messageId -> RecallMessageResponse.newBuilder()
+                sink.unaryCallback(messageId -> RecallMessageResponse.newBuilder()
                         .setStatus(Statuses.OK)
                         .setMessageId(messageId)
                         .build()));
@@ -90,7 +90,7 @@ public final class ProducerRpcMethods {
         return (context, request, sink) -> transactions.end(
                 context,
                 new EndRequest(List.of(decode(request)), List.of(), ""),
-                sink.unary(errors -> EndTransactionResponse.newBuilder()
+                sink.unaryCallback(errors -> EndTransactionResponse.newBuilder()
                         .setStatus(status(errors.get(0)))
                         .build()));
     }
@@ -107,7 +107,7 @@ public final class ProducerRpcMethods {
             transactions.end(
                     context,
                     new EndRequest(ends, ranges, request.getBrokerGroup()),
-                    sink.unary(errors -> endTransactionsResponse(errors, !ranges.isEmpty())));
+                    sink.unaryCallback(errors -> endTransactionsResponse(errors, !ranges.isEmpty())));
         };
     }
 

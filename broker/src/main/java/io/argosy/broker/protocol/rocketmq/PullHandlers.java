@@ -34,7 +34,7 @@ import java.util.OptionalLong;
 public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, DeliveredMessageEncoder encoder) {
 
     /** An extra protobuf field, outside RocketMQ's schema, that marks requests made for a remoting consumer. */
-    static final int REMOTING_FIELD = 1000;
+    static final int REMOTING_EXTENSION_FIELD_NUMBER = 1000;
 
     public void pull(CallContext context, PullMessageRequest request, ResponseSink sink) {
         boolean waits = !request.getLongPollingTimeout().equals(com.google.protobuf.Duration.getDefaultInstance());
@@ -45,9 +45,10 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
                 request.getOffset(),
                 ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
                 ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, ReceiveAndPullFieldCodec.BATCH_MAX),
-                ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
-                isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
-        pullApi.pull(context, decoded, sink.streaming(this::encodeResponses));
+                ReceiveAndPullFieldCodec.longPollTimeout(
+                        request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                isFromRemotingClient(request) ? PullMode.REMOTING_CONSUMER : mode);
+        pullApi.pull(context, decoded, sink.streamingCallback(this::encodeResponses));
     }
 
     private List<ByteString> encodeResponses(PullResult result) {
@@ -62,16 +63,16 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
 
     public void updateOffset(CallContext context, UpdateOffsetRequest request, ResponseSink sink) {
         var queue = new GroupQueue(
-                request.getGroup().getName(), toQueueName(request.getMessageQueue()), isRemoting(request));
-        Completion<EmptyResult> completion = sink.unary(
+                request.getGroup().getName(), toQueueName(request.getMessageQueue()), isFromRemotingClient(request));
+        Completion<EmptyResult> completion = sink.unaryCallback(
                 done -> UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
         offsets.commit(context, queue, request.getOffset(), completion);
     }
 
     public void getOffset(CallContext context, GetOffsetRequest request, ResponseSink sink) {
         var queue = new GroupQueue(
-                request.getGroup().getName(), toQueueName(request.getMessageQueue()), isRemoting(request));
-        Completion<Long> completion = sink.unary(offset -> GetOffsetResponse.newBuilder()
+                request.getGroup().getName(), toQueueName(request.getMessageQueue()), isFromRemotingClient(request));
+        Completion<Long> completion = sink.unaryCallback(offset -> GetOffsetResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setOffset(offset)
                 .build());
@@ -90,7 +91,7 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
             // checking permissions.
             case UNRECOGNIZED -> new OffsetQuery(queue, Position.TIMESTAMP, OptionalLong.empty());
         };
-        Completion<Long> completion = sink.unary(offset -> QueryOffsetResponse.newBuilder()
+        Completion<Long> completion = sink.unaryCallback(offset -> QueryOffsetResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setOffset(offset)
                 .build());
@@ -106,7 +107,7 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
         return new QueueName(queue.getTopic().getName(), queue.getId());
     }
 
-    private static boolean isRemoting(MessageOrBuilder request) {
-        return request.getUnknownFields().hasField(REMOTING_FIELD);
+    private static boolean isFromRemotingClient(MessageOrBuilder request) {
+        return request.getUnknownFields().hasField(REMOTING_EXTENSION_FIELD_NUMBER);
     }
 }

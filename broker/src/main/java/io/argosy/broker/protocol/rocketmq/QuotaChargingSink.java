@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 final class QuotaChargingSink extends DelegatingResponseSink {
 
     /** The first byte of a response that delivers a message: the tag of {@code Message message = 2}. */
-    private static final byte MESSAGE_FIELD = 0x12;
+    private static final byte MESSAGE_FIELD_TAG = 0x12;
 
     private final UserQuota quota;
     private final LongSupplier nanoClock;
@@ -22,7 +22,7 @@ final class QuotaChargingSink extends DelegatingResponseSink {
 
     @Override
     public void next(ByteString response) {
-        if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD) {
+        if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD_TAG) {
             quota.charge(TrafficDirection.OUT, 1, response.size(), nanoClock.getAsLong());
         }
         super.next(response);

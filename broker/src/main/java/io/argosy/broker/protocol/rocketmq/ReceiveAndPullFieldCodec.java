@@ -31,7 +31,7 @@ final class ReceiveAndPullFieldCodec {
         return Math.min(asked, argosyClient ? ReadLimits.MESSAGES_MAX : rocketMqMax);
     }
 
-    static Duration waitMax(boolean given, com.google.protobuf.Duration timeout) {
+    static Duration longPollTimeout(boolean given, com.google.protobuf.Duration timeout) {
         return given ? duration(timeout) : ReadLimits.WAIT_MAX;
     }
 

@@ -22,7 +22,7 @@ record RelayConnection(PeerChannels channels, InetSocketAddress address) {
     private static final MethodDescriptor<RelayRequest, RelayResponse> FORWARD_METHOD =
             MarshallerOverrides.withAliasingMarshaller(RelayGrpc.getForwardMethod());
 
-    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration CLIENT_REPORT_TIMEOUT = Duration.ofSeconds(2);
 
     /** gRPC's buffer per stream before backpressure. The default of 32 KiB would stall every 32 1-KiB messages. */
     private static final int READY_THRESHOLD_BYTES = 256 << 10;
@@ -40,6 +40,6 @@ record RelayConnection(PeerChannels channels, InetSocketAddress address) {
     }
 
     CompletableFuture<ClientReportAck> sendClientReport(ClientReport report) {
-        return channels.call(address, RelayGrpc.getReportClientsMethod(), report, REPORT_TIMEOUT);
+        return channels.call(address, RelayGrpc.getReportClientsMethod(), report, CLIENT_REPORT_TIMEOUT);
     }
 }

@@ -97,7 +97,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         report.getRefusedList().forEach(this::recordRejection);
         boolean leading = leadership.view().isLeader();
         if (leading) {
-            clients.merge(report);
+            clients.mergeReplicaReport(report);
         }
         ClientReportAck.Builder ack = ClientReportAck.newBuilder().setNotLeader(!leading);
         if (leading && (report.getProducerTopicsCount() > 0 || report.getAskedCount() > 0 || !report.getTellsAsked())) {
@@ -136,21 +136,21 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private final class InboundStream implements StreamObserver<RelayRequest> {
 
         private final ServerCallStreamObserver<RelayResponse> responses;
-        private final SerialRunner runner = new SerialRunner(this, this::nextStep);
+        private final SerialRunner runner = new SerialRunner(this, this::nextDispatchAction);
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> openCalls = new HashMap<>();
         /** The calls that wait for the next {@link #dispatchQueuedCalls}, or for this replica to start serving, in arrival order. */
         private final ArrayDeque<QueuedCall> queuedCalls = new ArrayDeque<>();
         /** The forwarded calls with a large response that the client has not read yet. */
-        private final Map<Long, RelaySink> unreadResponses = new HashMap<>();
+        private final Map<Long, RelaySink> callsWithUnreadResponses = new HashMap<>();
 
-        private final Set<String> callers = new HashSet<>(2);
+        private final Set<String> callerClientIds = new HashSet<>(2);
         private boolean timerScheduled;
         private boolean ended;
 
         /** Supplies the identity for later requests that omit it. Has no payload. Used only by {@link #receive}. */
-        private RelayRequest lastIdentityRequest = RelayRequest.getDefaultInstance();
+        private RelayRequest lastRequestWithClientIdentity = RelayRequest.getDefaultInstance();
 
         private record QueuedCall(
                 RelayRequest request, RelayRequest identityRequest, RelaySink sink, long queuedAtNanos) {}
@@ -190,13 +190,15 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 return;
             }
             if (!request.getSameCaller()) {
-                lastIdentityRequest = request.toBuilder().clearRequest().build();
+                lastRequestWithClientIdentity =
+                        request.toBuilder().clearRequest().build();
             }
             int sizeBytes = request.getRequest().size() + CALL_OVERHEAD_BYTES;
             boolean reserved = limits.requestBudget()
-                    .forUser(lastIdentityRequest.getUser())
+                    .forUser(lastRequestWithClientIdentity.getUser())
                     .tryReserve(sizeBytes);
-            RelaySink sink = new RelaySink(this, request, lastIdentityRequest.getUser(), reserved ? sizeBytes : 0);
+            RelaySink sink =
+                    new RelaySink(this, request, lastRequestWithClientIdentity.getUser(), reserved ? sizeBytes : 0);
             synchronized (this) {
                 if (ended) {
                     sink.releaseRequestMemory();
@@ -206,7 +208,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     batcher.enable();
                 }
                 openCalls.put(request.getCallId(), sink);
-                queuedCalls.add(new QueuedCall(request, lastIdentityRequest, sink, timers.nanoTime()));
+                queuedCalls.add(new QueuedCall(request, lastRequestWithClientIdentity, sink, timers.nanoTime()));
             }
             dispatchQueuedCalls();
         }
@@ -216,9 +218,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             runner.run();
         }
 
-        private Optional<Runnable> nextStep() {
+        private Optional<Runnable> nextDispatchAction() {
             QueuedCall first = queuedCalls.peek();
-            if (first == null || ended || mayServeSoon(first)) {
+            if (first == null || ended || shouldWaitForLeadership(first)) {
                 return Optional.empty();
             }
             queuedCalls.remove();
@@ -230,7 +232,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * that forwards a call believes that this replica is the leader, so it may have just been elected. The call
          * therefore waits for a limited time, unless this replica already knows a leader.
          */
-        private boolean mayServeSoon(QueuedCall first) {
+        private boolean shouldWaitForLeadership(QueuedCall first) {
             long leftNanos = first.queuedAtNanos + NEW_LEADER_WAIT_NANOS_MAX - timers.nanoTime();
             if (leadership.view().leader().isPresent() || leftNanos <= 0) {
                 return false;
@@ -320,7 +322,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private void recordCaller(String client) {
             synchronized (this) {
                 if (!ended) {
-                    callers.add(client);
+                    callerClientIds.add(client);
                     return;
                 }
             }
@@ -332,7 +334,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         private synchronized Optional<RelaySink> removeUnreadResponse(long callId) {
-            return Optional.ofNullable(unreadResponses.remove(callId));
+            return Optional.ofNullable(callsWithUnreadResponses.remove(callId));
         }
 
         /** Sends a response frame to the follower, unless the call or stream has ended. The last ends the call. */
@@ -345,7 +347,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     openCalls.remove(sink.callId);
                     if (sink.hasLargeResponse()) {
                         frame.setTellWhenRead(true);
-                        unreadResponses.put(sink.callId, sink);
+                        callsWithUnreadResponses.put(sink.callId, sink);
                         limits.responseBudget().forUser(sink.user).forceReserve(sink.responseBytes);
                     }
                 }
@@ -369,10 +371,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 queuedCalls.clear();
                 abandoned = new ArrayList<>(openCalls.values());
                 openCalls.clear();
-                gone = List.copyOf(callers);
-                callers.clear();
-                notRead = List.copyOf(unreadResponses.values());
-                unreadResponses.clear();
+                gone = List.copyOf(callerClientIds);
+                callerClientIds.clear();
+                notRead = List.copyOf(callsWithUnreadResponses.values());
+                callsWithUnreadResponses.clear();
             }
             abandoned.forEach(RelaySink::abandon);
             notRead.forEach(RelaySink::releaseResponseMemory);
@@ -393,7 +395,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         /** The request memory that this call has reserved; 0 if that memory was exhausted. */
         private final int requestBytes;
 
-        private final AtomicBoolean requestReleased = new AtomicBoolean();
+        private final AtomicBoolean requestMemoryReleased = new AtomicBoolean();
         private volatile long responseBytes;
         // Guarded by this.
         private final List<Runnable> cancelCallbacks = new ArrayList<>(1);
@@ -409,7 +411,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         void releaseRequestMemory() {
-            if (requestReleased.compareAndSet(false, true)) {
+            if (requestMemoryReleased.compareAndSet(false, true)) {
                 limits.requestBudget().forUser(user).release(requestBytes);
             }
         }

@@ -28,7 +28,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private static final Logger log = LoggerFactory.getLogger(RelayStream.class);
 
     /** How many gRPC messages may arrive before the client has read earlier ones. A batch counts as one. */
-    private static final int RESPONSE_WINDOW = 8;
+    private static final int FLOW_CONTROL_WINDOW_MESSAGES = 8;
 
     private final ReplicaId leader;
     private final LeaderCallDispatcher dispatcher;
@@ -44,7 +44,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             this::write);
     private long callIdCounter;
     private boolean ended;
-    private int deferredCredits;
+    private int deferredFlowControlCredits;
     private boolean leaderCachesCallerIdentity;
     /** Consecutive calls of the same client send the identity only once. */
     private @Nullable CallContext lastSentIdentity;
@@ -75,7 +75,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private void start(ClientCall<RelayRequest, RelayResponse> started) {
         started.start(this, new Metadata());
-        started.request(RESPONSE_WINDOW);
+        started.request(FLOW_CONTROL_WINDOW_MESSAGES);
         synchronized (this) {
             if (ended) {
                 started.cancel("not needed any more", null);
@@ -188,7 +188,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 return;
             }
         }
-        request(1);
+        requestMoreResponses(1);
     }
 
     /** Handles one frame from the leader. {@code unfinished} collects the calls that expect more frames. */
@@ -234,7 +234,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private void forwardResponse(Attempt attempt, RelayResponse response) {
         RoutedCall routed = attempt.routed;
-        if (!response.getResponse().isEmpty() && dispatcher.beginResponse(attempt)) {
+        if (!response.getResponse().isEmpty() && dispatcher.tryStartResponse(attempt)) {
             routed.respond(response.getResponse());
         }
         if (response.getCompleted()) {
@@ -252,7 +252,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private void grantCreditsWhenReady(Attempt attempt) {
         RoutedCall routed = attempt.routed;
         synchronized (this) {
-            deferredCredits++;
+            deferredFlowControlCredits++;
         }
         routed.call.onReady(this::grantCredits);
         routed.call.onCancel(this::grantCredits);
@@ -262,12 +262,12 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     private synchronized void grantCredits() {
-        int owed = deferredCredits;
-        deferredCredits = 0;
-        request(owed);
+        int owed = deferredFlowControlCredits;
+        deferredFlowControlCredits = 0;
+        requestMoreResponses(owed);
     }
 
-    private synchronized void request(int messages) {
+    private synchronized void requestMoreResponses(int messages) {
         ClientCall<RelayRequest, RelayResponse> started = call;
         if (messages > 0 && started != null && !ended) {
             started.request(messages);

@@ -43,7 +43,8 @@ record RelayedTransactionVerifier(Consumer<IncomingCall> nextHandler) implements
         }
         RemotingSignature signature = RemotingSignature.of(call.headers()).orElseThrow();
         return RecallHandle.decode(end.getTransactionId())
-                .filter(id -> signature.signsEndTransaction(id.brokerGroup(), id.ticket(), end.getResolution()))
+                .filter(id ->
+                        signature.signsEndTransaction(id.brokerGroup(), id.delayedMessageTicket(), end.getResolution()))
                 .isPresent();
     }
 }

@@ -59,7 +59,7 @@ public final class RemotingRpcMethods {
                         request.getAddress(),
                         Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMillis())),
                         request.getChangedConnection()),
-                sink.unary(result -> WatchMembersResponse.newBuilder()
+                sink.unaryCallback(result -> WatchMembersResponse.newBuilder()
                         .setStatus(Statuses.OK)
                         .addAllMembers(result.members())
                         .addAllSought(result.offsetResets())
@@ -78,7 +78,7 @@ public final class RemotingRpcMethods {
             locks.lock(
                     context,
                     lock,
-                    sink.unary(locked -> response.addAllLocked(locked).build()));
+                    sink.unaryCallback(locked -> response.addAllLocked(locked).build()));
         };
     }
 
@@ -86,7 +86,7 @@ public final class RemotingRpcMethods {
         EnsureTopicResponse ok =
                 EnsureTopicResponse.newBuilder().setStatus(Statuses.OK).build();
         return (context, request, sink) -> topics.createIfAbsent(
-                context, request.getTopic().getName(), request.getQueueCount(), sink.unary(done -> ok));
+                context, request.getTopic().getName(), request.getQueueCount(), sink.unaryCallback(done -> ok));
     }
 
     /** Returns the handler of the BuryCopy RPC, which stores a copy of a message in a dead-letter queue. */
@@ -105,6 +105,6 @@ public final class RemotingRpcMethods {
                         request.getAttempts(),
                         request.getReason(),
                         request.getSender()),
-                sink.unary(done -> ok));
+                sink.unaryCallback(done -> ok));
     }
 }

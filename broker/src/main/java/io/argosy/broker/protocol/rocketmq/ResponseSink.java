@@ -34,16 +34,16 @@ public interface ResponseSink extends PendingRequest {
 
     @Override
     default void reject(BrokerError error) {
-        failWithStatus(ErrorStatusMapper.code(error.code()), error.text());
+        failWithStatus(ErrorStatusMapper.toRocketMqCode(error.code()), error.text());
     }
 
     /** Returns a callback that sends the result as one response and ends this call. */
-    default <R> Completion<R> unary(Function<R, MessageLite> encoder) {
-        return streaming(result -> List.of(encoder.apply(result).toByteString()));
+    default <R> Completion<R> unaryCallback(Function<R, MessageLite> encoder) {
+        return streamingCallback(result -> List.of(encoder.apply(result).toByteString()));
     }
 
     /** Returns a callback that sends the result as a list of responses and ends this call. */
-    default <R> Completion<R> streaming(Function<R, List<ByteString>> encoder) {
+    default <R> Completion<R> streamingCallback(Function<R, List<ByteString>> encoder) {
         return new GrpcResponseCallback<>(this, encoder);
     }
 }

@@ -18,7 +18,7 @@ public final class RetriedSendResponseRewriter {
     private RetriedSendResponseRewriter() {}
 
     /** Returns the response with each error replaced by a status that means "outcome unknown". */
-    public static ByteString of(ByteString response) {
+    public static ByteString rewrite(ByteString response) {
         SendMessageResponse.Builder told = parse(SendMessageResponse.parser(), response).toBuilder();
         told.setStatus(rewriteStatus(told.getStatus()));
         told.getEntriesBuilderList().forEach(entry -> entry.setStatus(rewriteStatus(entry.getStatus())));

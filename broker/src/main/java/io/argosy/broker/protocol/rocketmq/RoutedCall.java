@@ -103,7 +103,7 @@ final class RoutedCall {
 
         /** Null if the attempt was forwarded to another replica. */
         @Nullable
-        LocalResponseSink local;
+        LocalResponseSink localSink;
 
         /** Whether the call was cancelled or has a newer attempt. Read without the dispatcher's lock. */
         volatile boolean abandoned;
@@ -122,7 +122,7 @@ final class RoutedCall {
     }
 
     /** Returns the context for running the call here, with any time spent on retries or waiting for a leader. */
-    CallContext contextAt(LongSupplier nanoClock) {
+    CallContext contextWithElapsedTime(LongSupplier nanoClock) {
         return retriedOrWaitedForLeader ? context.withWaitTime(waitedNanos(nanoClock.getAsLong())) : context;
     }
 
@@ -150,7 +150,7 @@ final class RoutedCall {
         if (outcomeUnknown && method.messages() == MessageFlow.IN) {
             call.sendResponse(
                     isSend()
-                            ? RetriedSendResponseRewriter.of(response)
+                            ? RetriedSendResponseRewriter.rewrite(response)
                             : RetriedSendResponseRewriter.rewriteAtomicSendResponse(response));
         } else {
             call.sendResponse(response);
@@ -198,7 +198,7 @@ final class RoutedCall {
     }
 
     /** Rejects a call that has not reached a leader, because the waiting calls are at their memory limit. */
-    void rejectOverBudget() {
+    void rejectLeaderWaitBufferFull() {
         call.reject(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
     }
 

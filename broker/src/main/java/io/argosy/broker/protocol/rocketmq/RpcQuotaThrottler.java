@@ -31,19 +31,19 @@ public final class RpcQuotaThrottler {
      * occurrences of this field. This also works for a request that stores a dead-letter message (BuryCopy): it has
      * exactly one field with this number.
      */
-    private static final int MESSAGES_FIELD = 1;
+    private static final int MESSAGES_FIELD_NUMBER = 1;
 
     /** The time reserved before the deadline for processing a delayed call and returning its response. */
     private static final long DEADLINE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final UserQuotaRegistry quotas;
     private final MonotonicScheduler timers;
-    private final long waitingBytesMax;
+    private final long throttledBytesPerUserMax;
 
-    private RpcQuotaThrottler(UserQuotaRegistry quotas, MonotonicScheduler timers, long waitingBytesMax) {
+    private RpcQuotaThrottler(UserQuotaRegistry quotas, MonotonicScheduler timers, long throttledBytesPerUserMax) {
         this.quotas = quotas;
         this.timers = timers;
-        this.waitingBytesMax = waitingBytesMax;
+        this.throttledBytesPerUserMax = throttledBytesPerUserMax;
     }
 
     /**
@@ -52,7 +52,7 @@ public final class RpcQuotaThrottler {
      * @param calls the methods by bare name
      * @param waitingBytesMax the limit on the total size of one user's throttled sends
      */
-    public static Map<String, LeaderOnlyRpcMethod> of(
+    public static Map<String, LeaderOnlyRpcMethod> wrapWithQuotaChecks(
             Map<String, LeaderOnlyRpcMethod> calls,
             UserQuotaRegistry quotas,
             MonotonicScheduler timers,
@@ -68,7 +68,7 @@ public final class RpcQuotaThrottler {
     }
 
     private void throttle(LeaderOnlyRpcMethod call, CallContext context, ByteString request, ResponseSink sink) {
-        Optional<UserQuota> quota = quotas.of(context);
+        Optional<UserQuota> quota = quotas.quotaOf(context);
         if (quota.isEmpty()) {
             call.handler().handle(context, request, sink);
         } else if (call.messages() == LeaderOnlyRpcMethod.MessageFlow.IN) {
@@ -84,7 +84,7 @@ public final class RpcQuotaThrottler {
         Optional<Exhaustion> usedUp = quota.exhaustedQuota(TrafficDirection.IN, nowNanos);
         if (usedUp.isPresent()
                 && (usedUp.get().waitNanos() > delayMaxNanos(context, nowNanos)
-                        || !quota.tryReserveThrottledBytes(request.size(), waitingBytesMax))) {
+                        || !quota.tryReserveThrottledBytes(request.size(), throttledBytesPerUserMax))) {
             sink.reject(quota.reject(usedUp.get().quota()));
             return;
         }
@@ -113,7 +113,10 @@ public final class RpcQuotaThrottler {
         }
         quota.countThrottled(usedUp.get().quota());
         Runnable serve = () -> handle(
-                call, context.withWaitTime(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
+                call,
+                context.withWaitTime(context.alreadyWaitedNanos() + timers.nanoTime() - nowNanos),
+                request,
+                counting);
         fetchLater(quota, usedUp.get(), nowNanos + delayMaxNanos(context, nowNanos), serve, sink);
     }
 
@@ -154,7 +157,7 @@ public final class RpcQuotaThrottler {
         try {
             CodedInputStream in = request.newCodedInput();
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                messages += tag >>> 3 == MESSAGES_FIELD ? 1 : 0;
+                messages += tag >>> 3 == MESSAGES_FIELD_NUMBER ? 1 : 0;
                 in.skipField(tag);
             }
         } catch (IOException e) {

@@ -20,12 +20,12 @@ import java.util.Set;
 public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
 
     /** The client languages (the x-mq-language header) whose producers choose a queue for every message. */
-    private static final Set<String> QUEUE_CHOOSING_LANGUAGES = Set.of("JAVA", "CPP", "DOTNET", "RUST");
+    private static final Set<String> CLIENT_LANGUAGES_THAT_SELECT_QUEUES = Set.of("JAVA", "CPP", "DOTNET", "RUST");
 
     private static final int MESSAGES_FIELD = 1;
 
     /** The protobuf tag of the fixed64 field in which a forwarding replica sends {@link SendRequest#senderId}. */
-    private static final int SENDER_TAG = 1000 << 3 | WireFormat.WIRETYPE_FIXED64;
+    private static final int SENDER_ID_FIELD_TAG = 1000 << 3 | WireFormat.WIRETYPE_FIXED64;
 
     @Override
     public void handle(CallContext context, ByteString bytes, ResponseSink sink) {
@@ -33,7 +33,9 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
             SendRequest request = decode(context, bytes);
             boolean tellsQueues = request.senderId() != 0;
             publisher.send(
-                    context, request, sink.streaming(result -> List.of(SendResponseEncoder.of(result, tellsQueues))));
+                    context,
+                    request,
+                    sink.streamingCallback(result -> List.of(SendResponseEncoder.encode(result, tellsQueues))));
         } catch (IOException e) {
             sink.reject(ErrorCode.MESSAGE_CORRUPTED, "the request is truncated or is not valid protobuf");
         } catch (BrokerError error) {
@@ -56,7 +58,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
                 int position = bytes.position() + in.getTotalBytesRead();
                 in.skipRawBytes(length);
                 messages.add(bytes.slice(position, length));
-            } else if (tag == SENDER_TAG) {
+            } else if (tag == SENDER_ID_FIELD_TAG) {
                 senderId = in.readRawLittleEndian64();
             } else {
                 in.skipField(tag);
@@ -73,7 +75,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         if (context.userAgent().startsWith("grpc-node-js")) {
             return QueueSelection.BROKER; // A bug makes the Node.js client name queue 0 for every message.
         }
-        return senderId != 0 || QUEUE_CHOOSING_LANGUAGES.contains(context.language())
+        return senderId != 0 || CLIENT_LANGUAGES_THAT_SELECT_QUEUES.contains(context.language())
                 ? QueueSelection.PRODUCER
                 : QueueSelection.PRODUCER_UNLESS_ZERO;
     }

@@ -35,7 +35,7 @@ final class SendResponseEncoder {
     /** An extra protobuf field for remoting clients: the queue ID, then the topic's number in message IDs. */
     private static final int ENTRY_LOCATION_FIELD = 1000;
 
-    private static final byte[] OK = Statuses.OK.toByteArray();
+    private static final byte[] ENCODED_OK_STATUS = Statuses.OK.toByteArray();
 
     private SendResponseEncoder() {}
 
@@ -44,7 +44,7 @@ final class SendResponseEncoder {
      *
      * @param tellsQueues whether each result includes the queue ID and the topic number, which remoting clients need
      */
-    static ByteString of(SendResult result, boolean tellsQueues) {
+    static ByteString encode(SendResult result, boolean tellsQueues) {
         List<MessageResult> messages = result.messages();
         int groupQueues = result.fifoQueueCount();
         int count = messages.size();
@@ -57,14 +57,14 @@ final class SendResponseEncoder {
             MessageResult message = messages.get(i);
             statuses[i] = message.error().isPresent()
                     ? ErrorStatusMapper.of(message.error().get()).toByteArray()
-                    : OK;
-            entryBytes[i] = entryBytes(message, statuses[i]) + (tellsQueues ? locationBytes(message) : 0);
-            responseBytes += fieldBytes(ENTRIES_FIELD, entryBytes[i]);
+                    : ENCODED_OK_STATUS;
+            entryBytes[i] = encodedEntrySize(message, statuses[i]) + (tellsQueues ? encodedLocationSize(message) : 0);
+            responseBytes += encodedFieldSize(ENTRIES_FIELD, entryBytes[i]);
         }
         byte[] top = allHaveSameCode(messages)
                 ? statuses[0]
                 : Statuses.of(Code.MULTIPLE_RESULTS).toByteArray();
-        responseBytes += fieldBytes(STATUS_FIELD, top.length);
+        responseBytes += encodedFieldSize(STATUS_FIELD, top.length);
         byte[] response = new byte[responseBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(response);
         try {
@@ -89,18 +89,19 @@ final class SendResponseEncoder {
         return UnsafeByteOperations.unsafeWrap(response);
     }
 
-    private static int locationBytes(MessageResult message) {
+    private static int encodedLocationSize(MessageResult message) {
         return CodedOutputStream.computeInt32Size(ENTRY_LOCATION_FIELD, message.queueId())
                 + CodedOutputStream.computeInt32Size(ENTRY_LOCATION_FIELD, message.topicNumber());
     }
 
-    private static int entryBytes(MessageResult message, byte[] status) {
-        int bytes = fieldBytes(ENTRY_STATUS_FIELD, status.length)
-                + fieldBytes(ENTRY_MESSAGE_ID_FIELD, message.messageId().remaining());
+    private static int encodedEntrySize(MessageResult message, byte[] status) {
+        int bytes = encodedFieldSize(ENTRY_STATUS_FIELD, status.length)
+                + encodedFieldSize(ENTRY_MESSAGE_ID_FIELD, message.messageId().remaining());
         bytes += message.transactionId().isPresent()
                 ? CodedOutputStream.computeStringSize(
                         ENTRY_TRANSACTION_ID_FIELD, message.transactionId().get())
-                : fieldBytes(ENTRY_TRANSACTION_ID_FIELD, message.messageId().remaining());
+                : encodedFieldSize(
+                        ENTRY_TRANSACTION_ID_FIELD, message.messageId().remaining());
         if (message.error().isEmpty()) {
             bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET_FIELD, message.offset());
         }
@@ -135,7 +136,7 @@ final class SendResponseEncoder {
         out.write(value);
     }
 
-    private static int fieldBytes(int field, int length) {
+    private static int encodedFieldSize(int field, int length) {
         return CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }
 
@@ -150,7 +151,7 @@ final class SendResponseEncoder {
 
     private static Code code(MessageResult message) {
         return message.error().isPresent()
-                ? ErrorStatusMapper.code(message.error().get().code())
+                ? ErrorStatusMapper.toRocketMqCode(message.error().get().code())
                 : Code.OK;
     }
 }

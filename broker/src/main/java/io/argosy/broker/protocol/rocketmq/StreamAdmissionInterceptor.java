@@ -44,7 +44,7 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
             return next.startCall(
                     call, metadata); // Admin calls must succeed even when the session memory is exhausted.
         }
-        ByteBudget share = connection.perCallerBudgetOf(connection.limits().sessionBudget(), identity.user());
+        ByteBudget share = connection.perCallerBudgetOf(connection.limits().sessionMemoryBudget(), identity.user());
         if (!share.tryReserve(BYTES_PER_STREAM)) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription(

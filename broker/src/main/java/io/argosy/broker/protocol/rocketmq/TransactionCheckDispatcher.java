@@ -39,10 +39,10 @@ public final class TransactionCheckDispatcher {
     private static final long BUSY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** After such a stall, undelivered checks are dropped to unblock newer ones. The leader offers them again. */
-    private static final long STALL_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long DELIVERY_STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Limits the topics per request for status checks, because the leader's work grows with each topic. */
-    private static final int TOPICS_MAX = 10_000;
+    private static final int TOPICS_PER_REQUEST_MAX = 10_000;
 
     private final TransactionCheckStreams producers;
     private final MonotonicScheduler timers;
@@ -67,9 +67,9 @@ public final class TransactionCheckDispatcher {
     /** Returns the topics that have a producer connected to this replica. */
     public Set<String> topicsWithProducers() {
         Set<String> topics = producers.topics();
-        return topics.size() <= TOPICS_MAX
+        return topics.size() <= TOPICS_PER_REQUEST_MAX
                 ? topics
-                : Set.copyOf(topics.stream().limit(TOPICS_MAX).toList());
+                : Set.copyOf(topics.stream().limit(TOPICS_PER_REQUEST_MAX).toList());
     }
 
     /** Returns, for each given topic, the users that have a producer connected to this replica. */
@@ -124,7 +124,7 @@ public final class TransactionCheckDispatcher {
                 }
             }
             unsentChecks = busy;
-            if (unsentChecks.isEmpty() || timers.nanoTime() - lastProgressNanos >= STALL_MAX_NANOS) {
+            if (unsentChecks.isEmpty() || timers.nanoTime() - lastProgressNanos >= DELIVERY_STALL_TIMEOUT_NANOS) {
                 onDone.accept(checkedHalfMessageTickets);
             } else {
                 timers.schedule(BUSY_RETRY_NANOS, this::sendChecks);
@@ -153,7 +153,7 @@ public final class TransactionCheckDispatcher {
         int first = roundRobinIndex.getAndIncrement() & Integer.MAX_VALUE;
         OfferResult best = OfferResult.GONE;
         for (int i = 0; i < able.size() && best != OfferResult.SENT; i++) {
-            OfferResult offered = producers.offer(able.get((first + i) % able.size()), user, command, needs);
+            OfferResult offered = producers.trySendCommand(able.get((first + i) % able.size()), user, command, needs);
             best = offered == OfferResult.GONE ? best : offered;
         }
         return best;

@@ -11,14 +11,14 @@ import io.argosy.server.listener.ClientConnection;
 final class FetchMemoryAccount {
 
     /** The estimated heap size of an unanswered fetch request, in addition to its serialized size. */
-    private static final int REQUEST_BYTES = 256;
+    private static final int REQUEST_OVERHEAD_BYTES = 256;
 
     /** Reserving in steps spares most requests an update of the counter that all streams share. */
     private static final int RESERVATION_STEP_BYTES = 4 << 10;
 
     private final ByteBudget sessionBudget;
     private final ByteBudget responseBudget;
-    private long pendingBytes;
+    private long pendingRequestBytes;
     private long reservedBytes;
     private long unreadResponseBytes;
 
@@ -27,15 +27,15 @@ final class FetchMemoryAccount {
         // All anonymous clients share one memory limit, so that opening more connections does not give them more
         // memory.
         this.sessionBudget = user.isEmpty()
-                ? connection.limits().anonymousSessionBudget()
-                : connection.limits().sessionBudget().forUser(user);
+                ? connection.limits().anonymousSessionMemoryBudget()
+                : connection.limits().sessionMemoryBudget().forUser(user);
         this.responseBudget = connection.perCallerBudgetOf(connection.limits().responseBudget(), user);
     }
 
     /** Returns false if the caller's memory limit is exceeded, in which case the stream must stop reading. */
     boolean addRequest(FetchRequest request) {
-        pendingBytes += sizeBytes(request);
-        if (pendingBytes > reservedBytes && sessionBudget.tryReserve(RESERVATION_STEP_BYTES)) {
+        pendingRequestBytes += sizeBytes(request);
+        if (pendingRequestBytes > reservedBytes && sessionBudget.tryReserve(RESERVATION_STEP_BYTES)) {
             reservedBytes += RESERVATION_STEP_BYTES;
         }
         return hasRoomForRequests();
@@ -43,19 +43,19 @@ final class FetchMemoryAccount {
 
     /** Returns whether the reserved memory allows reading another request. One unanswered request always fits. */
     boolean hasRoomForRequests() {
-        return pendingBytes <= reservedBytes;
+        return pendingRequestBytes <= reservedBytes;
     }
 
     void removeRequest(FetchRequest request) {
-        pendingBytes -= sizeBytes(request);
-        if (reservedBytes - pendingBytes >= 2 * RESERVATION_STEP_BYTES) {
+        pendingRequestBytes -= sizeBytes(request);
+        if (reservedBytes - pendingRequestBytes >= 2 * RESERVATION_STEP_BYTES) {
             reservedBytes -= RESERVATION_STEP_BYTES;
             sessionBudget.release(RESERVATION_STEP_BYTES);
         }
     }
 
     private static int sizeBytes(FetchRequest request) {
-        return REQUEST_BYTES + request.getSerializedSize();
+        return REQUEST_OVERHEAD_BYTES + request.getSerializedSize();
     }
 
     /** Returns whether the client's unread responses, on all streams and calls, are within its share of memory. */

@@ -18,10 +18,10 @@ import java.util.concurrent.atomic.LongAdder;
 final class FetchService {
 
     /** A response may use an eighth of the free response memory, and a stream may buffer an eighth of the total. */
-    private static final int BUDGET_DIVISOR = 8;
+    private static final int RESPONSE_MEMORY_DIVISOR = 8;
 
-    private static final int READY_BYTES_MIN = 32 << 10;
-    private static final int READY_BYTES_MAX = 1 << 20;
+    private static final int STREAM_BUFFER_BYTES_MIN = 32 << 10;
+    private static final int STREAM_BUFFER_BYTES_MAX = 1 << 20;
 
     private final BrokerServices services;
     private final ByteBudget responseBudget;
@@ -48,18 +48,19 @@ final class FetchService {
                 unreadResponseBytes::get);
     }
 
-    ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, OutboundFetchResponse> call, Metadata headers) {
-        FetchStream stream = new FetchStream(this, call, caller(call, headers));
+    ServerCall.Listener<FetchRequest> openStream(
+            ServerCall<FetchRequest, OutboundFetchResponse> call, Metadata headers) {
+        FetchStream stream = new FetchStream(this, call, identifyCaller(call, headers));
         streams.add(stream);
         stream.start();
         return stream;
     }
 
-    StreamClientIdentity caller(ServerCall<?, ?> call, Metadata headers) {
-        return caller(ClientConnection.of(call), headers);
+    StreamClientIdentity identifyCaller(ServerCall<?, ?> call, Metadata headers) {
+        return identifyCaller(ClientConnection.of(call), headers);
     }
 
-    StreamClientIdentity caller(ClientConnection connection, Metadata headers) {
+    StreamClientIdentity identifyCaller(ClientConnection connection, Metadata headers) {
         return new StreamClientIdentity(
                 ClientHeaders.of(headers), services.authorizer()::identify, services.namespaces(), connection);
     }
@@ -84,17 +85,17 @@ final class FetchService {
 
     /** The limit shrinks as the response memory fills up, so that active readers still make progress. */
     int responseBytesMax() {
-        return (int) responseBudget.suggestedReservationBytes(BatchReader.READ_BYTES_MAX, BUDGET_DIVISOR);
+        return (int) responseBudget.suggestedReservationBytes(BatchReader.READ_BYTES_MAX, RESPONSE_MEMORY_DIVISOR);
     }
 
     /** With n streams open, a new one gets 1/(8n) of the response memory, so stalled ones use only part of it. */
     int streamBufferBytes() {
-        long part = responseBudget.capacityBytes() / BUDGET_DIVISOR / Math.max(1, streams.size());
-        return (int) Math.max(READY_BYTES_MIN, Math.min(READY_BYTES_MAX, part));
+        long part = responseBudget.capacityBytes() / RESPONSE_MEMORY_DIVISOR / Math.max(1, streams.size());
+        return (int) Math.max(STREAM_BUFFER_BYTES_MIN, Math.min(STREAM_BUFFER_BYTES_MAX, part));
     }
 
     /** Adds to the size of the unread responses; a negative value subtracts. */
-    void addUnreadBytes(long bytes) {
+    void addUnreadResponseBytes(long bytes) {
         unreadResponseBytes.addAndGet(bytes);
     }
 }

@@ -57,10 +57,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** How often a stream that waits for memory checks whether its client has read enough earlier responses. */
-    private static final long MEMORY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long MEMORY_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The maximum number of pending requests: one for each queue that a client may read. */
-    private static final int REQUESTS_MAX = 1 << 16;
+    private static final int PENDING_REQUESTS_MAX = 1 << 16;
 
     private static final long WAIT_MILLIS_MAX = 30_000;
 
@@ -74,17 +74,17 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
     private final Deque<Request> readyRequests = new ArrayDeque<>();
     private final Set<Request> parkedRequests = new LinkedHashSet<>();
-    private boolean running;
-    private boolean ending;
+    private boolean servingRequests;
+    private boolean endRequested;
     private boolean ended;
     private boolean inboundPaused;
     private boolean memoryCheckScheduled;
     /** The number of requests that are delayed by a quota or by a pause of their consumer group. */
-    private int throttledCount;
+    private int throttledRequestCount;
 
     private final FetchMemoryAccount memory;
 
-    private long timerAtNanos = Long.MAX_VALUE;
+    private long timerDeadlineNanos = Long.MAX_VALUE;
     private Optional<MonotonicScheduler.Handle> timer = Optional.empty();
 
     private final class Request {
@@ -134,14 +134,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     @Override
     public void onMessage(FetchRequest message) {
-        Request request = new Request(stubIfOversized(message), timers.nanoTime());
+        Request request = new Request(replaceWithStubIfOversized(message), timers.nanoTime());
         synchronized (this) {
             if (ended) {
                 return;
             }
             readyRequests.add(request);
             inboundPaused = !memory.addRequest(request.fetch)
-                    || readyRequests.size() + parkedRequests.size() + throttledCount >= REQUESTS_MAX;
+                    || readyRequests.size() + parkedRequests.size() + throttledRequestCount >= PENDING_REQUESTS_MAX;
             if (!inboundPaused) {
                 call.request(1);
             }
@@ -150,7 +150,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     /** Replaces an oversized request with a stub that is later rejected, to bound the memory of open requests. */
-    private static FetchRequest stubIfOversized(FetchRequest message) {
+    private static FetchRequest replaceWithStubIfOversized(FetchRequest message) {
         return message.getSerializedSize() <= REQUEST_BYTES_MAX
                 ? message
                 : FetchRequest.newBuilder()
@@ -169,7 +169,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private void releaseUnreadBytes(long bytes) {
-        fetchService.addUnreadBytes(-bytes);
+        fetchService.addUnreadResponseBytes(-bytes);
         memory.releaseUnreadBytes(bytes);
     }
 
@@ -211,19 +211,19 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     /** Ends the stream without further responses. The client then opens a new stream, possibly at another replica. */
     void end() {
         synchronized (this) {
-            ending = true;
+            endRequested = true;
         }
         scheduleRun();
     }
 
     void scheduleRun() {
         synchronized (this) {
-            if (running || (readyRequests.isEmpty() && !ending)) {
+            if (servingRequests || (readyRequests.isEmpty() && !endRequested)) {
                 return;
             }
-            running = true;
+            servingRequests = true;
         }
-        session.execute(this::run);
+        session.execute(this::serveReadyRequests);
     }
 
     private synchronized boolean unpark(Request request) {
@@ -236,18 +236,18 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     // The following methods run on worker threads, and only one worker serves a stream at a time.
 
-    private void run() {
+    private void serveReadyRequests() {
         boolean again = true;
         boolean close = false;
         for (int turn = 0; turn < REQUESTS_PER_RUN_MAX; turn++) {
             Request next;
             synchronized (this) {
-                if (ended || ending || readyRequests.isEmpty() || !call.isReady() || waitsForMemory()) {
+                if (ended || endRequested || readyRequests.isEmpty() || !call.isReady() || waitsForMemory()) {
                     // Once running is false, another worker may take over the stream. Decide now, under the lock,
                     // whether to close it.
-                    running = false;
+                    servingRequests = false;
                     again = false;
-                    close = ending && !ended;
+                    close = endRequested && !ended;
                     ended |= close;
                     break;
                 }
@@ -262,14 +262,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         synchronized (this) {
             if (again) {
-                close = ending && !ended;
+                close = endRequested && !ended;
                 ended |= close;
             }
         }
         if (close) {
             call.close(Status.OK, new Metadata());
         } else if (again) {
-            session.execute(this::run);
+            session.execute(this::serveReadyRequests);
         }
     }
 
@@ -280,7 +280,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         if (!memoryCheckScheduled) {
             memoryCheckScheduled = true;
-            timers.schedule(MEMORY_CHECK_NANOS, () -> {
+            timers.schedule(MEMORY_CHECK_INTERVAL_NANOS, () -> {
                 synchronized (this) {
                     memoryCheckScheduled = false;
                 }
@@ -299,7 +299,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             if (reads.isPaused(consumerGroupOf(fetch))) {
                 return parkIfPaused(request);
             }
-            request.quota = fetchService.services().quotas().of(caller);
+            request.quota = fetchService.services().quotas().quotaOf(caller);
             long nowNanos = timers.nanoTime();
             Optional<Exhaustion> exhaustion = request.quota.flatMap(
                     quota -> quota.exhaustedQuota(TrafficDirection.OUT, caller.connection(), nowNanos));
@@ -308,7 +308,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             }
             return serve(request, cursor);
         } catch (BrokerError rejection) {
-            return reject(request, ErrorStatusMapper.code(rejection.code()), rejection.text());
+            return reject(request, ErrorStatusMapper.toRocketMqCode(rejection.code()), rejection.text());
         } catch (StoreClosedException e) {
             return reject(request, Code.INTERNAL_ERROR, "the replica is stopping");
         } catch (RuntimeException e) {
@@ -363,11 +363,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private boolean serveLater(Request request, long delayNanos) {
         synchronized (this) {
-            throttledCount++;
+            throttledRequestCount++;
         }
         timers.schedule(delayNanos, () -> {
             synchronized (this) {
-                throttledCount--;
+                throttledRequestCount--;
                 if (ended) {
                     return;
                 }
@@ -391,7 +391,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         long nextOffset = result.nextOffset();
         if (result.error().isPresent()) {
             BrokerError error = result.error().get();
-            return sendEmpty(request, ErrorStatusMapper.code(error.code()), error.text(), nextOffset, result.bounds());
+            return sendEmpty(
+                    request, ErrorStatusMapper.toRocketMqCode(error.code()), error.text(), nextOffset, result.bounds());
         }
         if (response.isEmpty()) {
             return park(request, cursor, result.bounds());
@@ -439,11 +440,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     /** Makes the stream's single timer fire no later than the given deadline. The caller holds the lock. */
     private void armTimer(long atNanos, long leftNanos) {
-        if (timer.isPresent() && timerAtNanos - atNanos <= 0) {
+        if (timer.isPresent() && timerDeadlineNanos - atNanos <= 0) {
             return;
         }
         timer.ifPresent(MonotonicScheduler.Handle::cancel);
-        timerAtNanos = atNanos;
+        timerDeadlineNanos = atNanos;
         timer = Optional.of(timers.schedule(leftNanos, this::expireParkedRequests));
     }
 
@@ -482,7 +483,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             memory.removeRequest(request.fetch);
             if (!call.isReady()) {
                 memory.addUnreadBytes(response.sizeBytes());
-                fetchService.addUnreadBytes(response.sizeBytes());
+                fetchService.addUnreadResponseBytes(response.sizeBytes());
             }
             if (inboundPaused && memory.hasRoomForRequests()) {
                 inboundPaused = false;

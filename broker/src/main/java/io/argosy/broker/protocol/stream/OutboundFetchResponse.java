@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class OutboundFetchResponse {
 
     private static final int LENGTH_DELIMITED = 2;
-    private static final int SCRATCH_BYTES = 8 << 10;
+    private static final int SCRATCH_BUFFER_BYTES = 8 << 10;
 
     private final byte[] header;
     private final List<Part> parts;
@@ -41,11 +41,11 @@ final class OutboundFetchResponse {
     }
 
     static OutboundFetchResponse empty(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
-        byte[] bytes = head(correlation, code, message, nextOffset, bounds);
+        byte[] bytes = encodeHeader(correlation, code, message, nextOffset, bounds);
         return new OutboundFetchResponse(bytes, List.of(), bytes.length);
     }
 
-    private static byte[] head(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
+    private static byte[] encodeHeader(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
         return FetchResponse.newBuilder()
                 .setCorrelation(correlation)
                 .setCode(code.getNumber())
@@ -131,7 +131,7 @@ final class OutboundFetchResponse {
         }
 
         OutboundFetchResponse build(long correlation, long nextOffset, Bounds bounds) {
-            byte[] head = head(correlation, Code.OK, "", nextOffset, bounds);
+            byte[] head = encodeHeader(correlation, Code.OK, "", nextOffset, bounds);
             return new OutboundFetchResponse(head, parts, Math.addExact(head.length, partsBytes));
         }
     }
@@ -141,7 +141,7 @@ final class OutboundFetchResponse {
         if (parts.isEmpty()) {
             return;
         }
-        byte[] scratch = new byte[Math.min(SCRATCH_BYTES, sizeBytes)];
+        byte[] scratch = new byte[Math.min(SCRATCH_BUFFER_BYTES, sizeBytes)];
         for (Part part : parts) {
             target.write(part.header);
             if (part.entry != null) {

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.stream;
 
 import static io.argosy.proto.v1.BulkGrpc.getFetchMethod;
-import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_SERVER;
+import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.SERVER_SIDE_PRODUCE_METHOD;
 
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.common.BrokerServices;
@@ -41,7 +41,7 @@ public final class ProduceFetchService implements ClientProtocol {
             .build();
 
     private static final MethodDescriptor<InboundProduceRequest, ProduceResponse> FORWARDED_PRODUCE_METHOD =
-            PRODUCE_SERVER.toBuilder()
+            SERVER_SIDE_PRODUCE_METHOD.toBuilder()
                     .setFullMethodName(
                             ProduceRelayGrpc.getForwardProduceMethod().getFullMethodName())
                     .build();
@@ -57,8 +57,8 @@ public final class ProduceFetchService implements ClientProtocol {
     private final ProduceLimits streamLimits;
     private final ByteBudget requestBudget;
     private final AtomicLong inFlightBytes = new AtomicLong();
-    private final ProducerIdOwnership owners;
-    private final DecompressionRateLimiter decompression;
+    private final ProducerIdOwnership producerIdOwnership;
+    private final DecompressionRateLimiter decompressionLimiter;
     private final Set<ProduceStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean closing;
 
@@ -81,8 +81,8 @@ public final class ProduceFetchService implements ClientProtocol {
                 "Bytes of batches from Argosy Java producers that are not acknowledged yet",
                 inFlightBytes::get);
         MonotonicScheduler timers = services.timers();
-        this.owners = new ProducerIdOwnership(timers::nanoTime);
-        this.decompression = new DecompressionRateLimiter(timers::nanoTime);
+        this.producerIdOwnership = new ProducerIdOwnership(timers::nanoTime);
+        this.decompressionLimiter = new DecompressionRateLimiter(timers::nanoTime);
         services.leadership()
                 .onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::dispatchQueuedRequests)));
     }
@@ -91,15 +91,15 @@ public final class ProduceFetchService implements ClientProtocol {
     public ServerServiceDefinition definition() {
         ServiceDescriptor descriptor = ServiceDescriptor.newBuilder(BulkGrpc.SERVICE_NAME)
                 .setSchemaDescriptor(BulkGrpc.getServiceDescriptor().getSchemaDescriptor())
-                .addMethod(PRODUCE_SERVER)
+                .addMethod(SERVER_SIDE_PRODUCE_METHOD)
                 .addMethod(FETCH)
                 .build();
         return ServerServiceDefinition.builder(descriptor)
-                .addMethod(PRODUCE_SERVER, (call, headers) -> {
+                .addMethod(SERVER_SIDE_PRODUCE_METHOD, (call, headers) -> {
                     ClientConnection.of(call).enlargeFlowWindow(streamLimits.windowBytes());
-                    return open(call, fetchService.caller(call, headers), false);
+                    return openProduceStream(call, fetchService.identifyCaller(call, headers), false);
                 })
-                .addMethod(FETCH, fetchService::open)
+                .addMethod(FETCH, fetchService::openStream)
                 .build();
     }
 
@@ -109,13 +109,13 @@ public final class ProduceFetchService implements ClientProtocol {
         return List.of(ServerServiceDefinition.builder(ProduceRelayGrpc.SERVICE_NAME)
                 .addMethod(FORWARDED_PRODUCE_METHOD, (call, headers) -> {
                     String address = Objects.requireNonNullElse(headers.get(CLIENT_ADDRESS), "");
-                    ClientConnection connection = ClientConnection.forwarded(services.limits(), address);
-                    return open(call, fetchService.caller(connection, headers), true);
+                    ClientConnection connection = ClientConnection.forForwardedClient(services.limits(), address);
+                    return openProduceStream(call, fetchService.identifyCaller(connection, headers), true);
                 })
                 .build());
     }
 
-    private ProduceStream open(
+    private ProduceStream openProduceStream(
             ServerCall<InboundProduceRequest, ProduceResponse> call, StreamClientIdentity caller, boolean forwarded) {
         ProduceStream stream = new ProduceStream(call, caller, forwarded, this, services);
         streams.add(stream);
@@ -163,24 +163,24 @@ public final class ProduceFetchService implements ClientProtocol {
     }
 
     /** Returns whether clients reach the given replica and this one at the same address, that of a load balancer. */
-    boolean sharesAddressWith(ReplicaId other) {
+    boolean hasSameAddressAs(ReplicaId other) {
         return clientAddress(other).equals(clientAddress(services.self()));
     }
 
     private Optional<String> clientAddress(ReplicaId id) {
-        return services.routes().localGroups().stream()
+        return services.routes().localBrokerGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(replica -> replica.id() == id.value())
                 .findFirst()
                 .map(Replica::clientAddress);
     }
 
-    ProducerIdOwnership owners() {
-        return owners;
+    ProducerIdOwnership producerIdOwnership() {
+        return producerIdOwnership;
     }
 
-    DecompressionRateLimiter decompression() {
-        return decompression;
+    DecompressionRateLimiter decompressionLimiter() {
+        return decompressionLimiter;
     }
 
     long throttledBytesMax() {

@@ -60,7 +60,7 @@ final class ProduceForwarder {
     private final Map<Long, ForwardedBatch> inFlightBatches = new LinkedHashMap<>();
     private final List<ByteString> unsentRequests = new ArrayList<>();
     private @Nullable ClientCall<ByteString, ProduceResponse> call;
-    private long lastCorrelation;
+    private long lastCorrelationId;
 
     ProduceForwarder(ReplicaId leader) {
         this.leader = leader;
@@ -106,10 +106,10 @@ final class ProduceForwarder {
             // field wins, so appending the field overrides it without copying the request.
             ByteString renumbered = UnsafeByteOperations.unsafeWrap(request.bytes())
                     .concat(ProduceRequest.newBuilder()
-                            .setCorrelation(lastCorrelation + 1)
+                            .setCorrelation(lastCorrelationId + 1)
                             .build()
                             .toByteString());
-            batches.forEach(batch -> inFlightBatches.put(++lastCorrelation, batch));
+            batches.forEach(batch -> inFlightBatches.put(++lastCorrelationId, batch));
             if (call == null) {
                 unsentRequests.add(renumbered);
             } else {

@@ -54,11 +54,11 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private final String quotaUser;
 
     /** Whether a follower forwards this stream, which is then not forwarded again. */
-    private final boolean forwarded;
+    private final boolean forwardedByFollower;
 
     private final ProduceFetchService service;
     private final BrokerServices broker;
-    private final SerialRunner runner = new SerialRunner(this, this::nextStep);
+    private final SerialRunner runner = new SerialRunner(this, this::nextDispatchAction);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
     private final Deque<Request> queuedRequests = new ArrayDeque<>();
@@ -66,7 +66,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private @Nullable ProduceForwarder forwarder;
     private long inFlightBytes;
     private int inFlightRequests;
-    private boolean paused;
+    private boolean inboundPaused;
     private long queuedBytes;
     /**
      * The user and the rate quota that currently delay this stream's requests; empty if the stream is not throttled.
@@ -80,7 +80,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private boolean producerRegistered;
 
-    private boolean ending;
+    private boolean endRequested;
     private boolean ended;
 
     private record Throttling(UserQuota user, Quota quota) {}
@@ -91,22 +91,22 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      * @param topic the topic name, including its namespace
      */
     private record Request(
-            InboundProduceRequest in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
+            InboundProduceRequest inbound, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
 
         boolean hasAllOutcomes() {
-            return outcomes.getOutcomesCount() == in.batches().size();
+            return outcomes.getOutcomesCount() == inbound.batches().size();
         }
     }
 
     ProduceStream(
             ServerCall<InboundProduceRequest, ProduceResponse> call,
             StreamClientIdentity caller,
-            boolean forwarded,
+            boolean forwardedByFollower,
             ProduceFetchService service,
             BrokerServices broker) {
         this.call = call;
         this.caller = caller;
-        this.forwarded = forwarded;
+        this.forwardedByFollower = forwardedByFollower;
         this.quotaUser = caller.identity().user();
         this.service = service;
         this.broker = broker;
@@ -146,7 +146,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (inFlightBytes < service.streamLimits().streamBytesMax()) {
                 call.request(1);
             } else {
-                paused = true;
+                inboundPaused = true;
             }
         }
         dispatchQueuedRequests();
@@ -154,8 +154,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     /** Rejects all batches of a request that exceeds a memory limit. */
     private void rejectNow(Request request, BrokerError error) {
-        for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            addOutcome(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(error.code()), error.text(), ""));
+        for (int ordinal = 0; ordinal < request.inbound.batches().size(); ordinal++) {
+            addOutcome(
+                    request,
+                    errorOutcome(request, ordinal, ErrorStatusMapper.toRocketMqCode(error.code()), error.text(), ""));
         }
         call.sendMessage(request.outcomes.build());
         call.request(1);
@@ -166,7 +168,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         runner.run();
     }
 
-    private Optional<Runnable> nextStep() {
+    private Optional<Runnable> nextDispatchAction() {
         View view = broker.leadership().view();
         ProduceForwarder old = forwarder;
         // The old leader may still respond, so close the stream to it only once a new one is known.
@@ -189,14 +191,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             startRequestWaitTimer(holdNanos);
             return Optional.empty();
         }
-        Optional<UserQuota> quota = view.isLeader() ? broker.quotas().of(caller) : Optional.empty();
+        Optional<UserQuota> quota = view.isLeader() ? broker.quotas().quotaOf(caller) : Optional.empty();
         if (quota.isPresent()) {
             return enforceQuota(quota.get(), first, holdNanos, nowNanos);
         }
         removeFirstRequest();
-        if (!view.isLeader() && !forwarded && view.leader().isPresent()) {
+        if (!view.isLeader() && !forwardedByFollower && view.leader().isPresent()) {
             ReplicaId leader = view.leader().get();
-            if (old != null || service.sharesAddressWith(leader)) {
+            if (old != null || service.hasSameAddressAs(leader)) {
                 return Optional.of(forward(first, leader));
             }
         }
@@ -212,22 +214,22 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (opens) {
                 service.openForwardingStreamToLeader(current, caller);
             }
-            Optional<UserQuota> quota = broker.quotas().of(caller);
+            Optional<UserQuota> quota = broker.quotas().quotaOf(caller);
             if (quota.isPresent() && !quota.get().admitsConnection(caller.connection())) {
                 BrokerError error = quota.get().reject(Quota.CONNECTIONS);
                 failAllBatches(request, batch -> batch.reject(error));
                 return;
             }
             current.forward(
-                    request.in,
-                    IntStream.range(0, request.in.batches().size())
+                    request.inbound,
+                    IntStream.range(0, request.inbound.batches().size())
                             .mapToObj(ordinal -> new BatchCompletion(request, ordinal))
                             .toList());
         };
     }
 
     private Optional<Runnable> enforceQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
-        Optional<Exhaustion> exhaustion = forwarded
+        Optional<Exhaustion> exhaustion = forwardedByFollower
                 ? quota.exhaustedQuota(TrafficDirection.IN, nowNanos)
                 : quota.exhaustedQuota(TrafficDirection.IN, caller.connection(), nowNanos);
         if (exhaustion.isPresent()
@@ -242,7 +244,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             BrokerError error = quota.reject(exhaustion.get().quota());
             return Optional.of(() -> failAllBatches(first, batch -> batch.reject(error)));
         }
-        quota.charge(TrafficDirection.IN, countMessages(first.in), first.in.bytes().length, nowNanos);
+        quota.charge(TrafficDirection.IN, countMessages(first.inbound), first.inbound.bytes().length, nowNanos);
         return Optional.of(() -> dispatch(first, true));
     }
 
@@ -260,7 +262,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void removeFirstRequest() {
         stopThrottling();
-        queuedBytes -= queuedRequests.remove().in.bytes().length;
+        queuedBytes -= queuedRequests.remove().inbound.bytes().length;
     }
 
     private void stopThrottling() {
@@ -299,12 +301,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             failAllBatches(request, PendingRequest::notLeader);
             return;
         }
-        Optional<BrokerError> rejection = chargeDecompression(request.in);
+        Optional<BrokerError> rejection = chargeDecompression(request.inbound);
         if (rejection.isPresent()) {
             failAllBatches(request, batch -> batch.reject(rejection.get()));
             return;
         }
-        int count = request.in.batches().size();
+        int count = request.inbound.batches().size();
         BatchPublisher.Writer publishing = broker.api().batchPublisher().openWriter(caller, request.topic, count);
         for (int ordinal = 0; ordinal < count; ordinal++) {
             publish(request, ordinal, publishing);
@@ -327,17 +329,17 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                     "the bodies in the request have " + bodiesBytes + " bytes when decompressed, at most "
                             + CompactBatch.BODIES_BYTES_MAX + " are allowed"));
         }
-        DecompressionRateLimiter decompression = service.decompression();
+        DecompressionRateLimiter decompression = service.decompressionLimiter();
         if (bodiesBytes > decompression.allowedBytes(quotaUser, caller.connection(), in.bytes().length)) {
             return Optional.of(
                     new BrokerError(ErrorCode.TOO_MANY_REQUESTS, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT));
         }
-        decompression.charge(quotaUser, caller.connection(), in.bytes().length, bodiesBytes);
+        decompression.recordDecompressedBytes(quotaUser, caller.connection(), in.bytes().length, bodiesBytes);
         return Optional.empty();
     }
 
     private void failAllBatches(Request request, Consumer<PendingRequest> end) {
-        for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
+        for (int ordinal = 0; ordinal < request.inbound.batches().size(); ordinal++) {
             end.accept(new BatchCompletion(request, ordinal));
         }
     }
@@ -348,14 +350,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         long producerId = completion.producerId();
         if (producerId != 0
                 && producerId != claimedProducerId
-                && service.owners().isOwnedByOtherUser(producerId, user())) {
+                && service.producerIdOwnership().isOwnedByOtherUser(producerId, user())) {
             completion.reject(
                     ErrorCode.FORBIDDEN,
                     "the batch has a producer ID that belongs to another user: close this producer and create a new one");
             return;
         }
         try {
-            publishing.publish(request.in.bytes(), batch.offset(), batch.sizeBytes(), completion);
+            publishing.publish(request.inbound.bytes(), batch.offset(), batch.sizeBytes(), completion);
         } catch (RuntimeException e) {
             log.error(
                     "batch failed topic={} sizeBytes={} clientId={} address={}",
@@ -379,7 +381,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (ended || claimedProducerId == producerId) {
                 return;
             }
-            boolean claimed = service.owners().claim(producerId, user);
+            boolean claimed = service.producerIdOwnership().claim(producerId, user);
             if (claimed || user.isEmpty()) {
                 releaseProducerId();
                 claimedProducerId = producerId;
@@ -391,28 +393,28 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private void releaseProducerId() {
         if (producerRegistered) {
             producerRegistered = false;
-            service.owners().release(claimedProducerId);
+            service.producerIdOwnership().release(claimedProducerId);
         }
     }
 
     private void respond(Request request, ProduceOutcome outcome) {
         recordMetrics(request, outcome);
-        respondUnmetered(request, outcome);
+        respondWithoutMetrics(request, outcome);
     }
 
-    private void respondUnmetered(Request request, ProduceOutcome outcome) {
+    private void respondWithoutMetrics(Request request, ProduceOutcome outcome) {
         synchronized (this) {
             request.outcomes.addOutcomes(outcome);
             if (!request.hasAllOutcomes()) {
                 return;
             }
-            finishRequest(request.in);
+            finishRequest(request.inbound);
             if (ended) {
                 return;
             }
             call.sendMessage(request.outcomes.build());
-            if (paused && inFlightBytes < service.streamLimits().streamBytesMax()) {
-                paused = false;
+            if (inboundPaused && inFlightBytes < service.streamLimits().streamBytesMax()) {
+                inboundPaused = false;
                 call.request(1);
             }
             closeIfDone();
@@ -429,12 +431,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         BatchCompletion(Request request, int ordinal) {
             this.request = request;
             this.ordinal = ordinal;
-            this.batch = request.in.batches().get(ordinal);
+            this.batch = request.inbound.batches().get(ordinal);
         }
 
         /** Returns the producer ID in the batch; 0 if it has none. */
         long producerId() {
-            return CompactBatch.declaredProducerId(request.in.bytes(), batch.offset(), batch.sizeBytes());
+            return CompactBatch.declaredProducerId(request.inbound.bytes(), batch.offset(), batch.sizeBytes());
         }
 
         @Override
@@ -447,10 +449,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             respond(
                     request,
                     ProduceOutcome.newBuilder()
-                            .setCorrelation(request.in.correlationId() + ordinal)
+                            .setCorrelation(request.inbound.correlationId() + ordinal)
                             .setCode(Code.OK_VALUE)
                             .setBaseOffset(baseOffset)
-                            .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.offset()))
+                            .setTopicId(CompactBatch.readTopicIdFromHeader(request.inbound.bytes(), batch.offset()))
                             .setQueueCount(topic.map(TopicView::queueCount).orElse(0))
                             .build());
         }
@@ -458,14 +460,16 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         /** Relays the leader's outcome to the client. Only the leader counts it in its metrics. */
         @Override
         public void onResponse(ProduceOutcome outcome) {
-            long correlation = request.in.correlationId() + ordinal;
-            respondUnmetered(
+            long correlation = request.inbound.correlationId() + ordinal;
+            respondWithoutMetrics(
                     request, outcome.toBuilder().setCorrelation(correlation).build());
         }
 
         @Override
         public void reject(BrokerError error) {
-            respond(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(error.code()), error.text(), ""));
+            respond(
+                    request,
+                    errorOutcome(request, ordinal, ErrorStatusMapper.toRocketMqCode(error.code()), error.text(), ""));
         }
 
         @Override
@@ -496,7 +500,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private static ProduceOutcome errorOutcome(Request request, int ordinal, Code code, String reason, String leader) {
         return ProduceOutcome.newBuilder()
-                .setCorrelation(request.in.correlationId() + ordinal)
+                .setCorrelation(request.inbound.correlationId() + ordinal)
                 .setCode(code.getNumber())
                 .setMessage(reason)
                 .setLeader(leader)
@@ -525,12 +529,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     synchronized void end() {
-        ending = true;
+        endRequested = true;
         closeIfDone();
     }
 
     private void closeIfDone() {
-        if (ending && !ended && inFlightRequests == 0) {
+        if (endRequested && !ended && inFlightRequests == 0) {
             markEnded();
             call.close(Status.OK, new Metadata());
         }
@@ -544,7 +548,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             }
             markEnded();
             stopThrottling();
-            queuedRequests.forEach(queued -> finishRequest(queued.in));
+            queuedRequests.forEach(queued -> finishRequest(queued.inbound));
             queuedRequests.clear();
         }
     }
@@ -556,7 +560,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         if (forwarder != null) {
             forwarder.close();
         }
-        if (forwarded) {
+        if (forwardedByFollower) {
             caller.connection().close();
         }
         service.onStreamEnded(this);

@@ -26,7 +26,7 @@ record StreamClientIdentity(
 
     @Override
     public String clientVisibleTopicName(String topic) {
-        return Namespaces.stripPrefix(namespaces.get().isolated(headers.namespace()), topic);
+        return Namespaces.stripPrefix(namespaces.get().namespaceIfIsolated(headers.namespace()), topic);
     }
 
     @Override

@@ -74,12 +74,13 @@ public final class AuditLog implements CommandApplier {
         bucketedEventNumbers.clear();
         lastEventNumber = 0;
         lastUnbucketedEventNumber = 0;
-        from.scan(Family.META, key(0, EVENT_ROW_TYPE), key(Long.MAX_VALUE, EVENT_ROW_TYPE), (key, value) -> {
+        from.scan(Family.META, rowKey(0, EVENT_ROW_TYPE), rowKey(Long.MAX_VALUE, EVENT_ROW_TYPE), (key, value) -> {
             lastEventNumber = eventNumberOf(key);
             if (rowTypeOf(key) == EVENT_ROW_TYPE) {
                 lastUnbucketedEventNumber = lastEventNumber;
             } else if (rowTypeOf(key) == BUCKETED_EVENT_ROW_TYPE) {
-                addToBucket(readBucket(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), lastEventNumber);
+                addToBucket(
+                        readBucketName(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), lastEventNumber);
             }
             return true;
         });
@@ -102,32 +103,33 @@ public final class AuditLog implements CommandApplier {
     @Override
     public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         RecordAuditEvent details = RecordAuditEvent.decode(payload);
-        if (details.eventNumber() != RecordAuditEvent.NEW_EVENT) {
+        if (details.eventNumber() != RecordAuditEvent.NEW_EVENT_NUMBER) {
             // Store the outcome of an action only if its audit event is still retained; the event may have been
             // evicted.
-            long number =
-                    details.eventNumber() == RecordAuditEvent.LATEST_EVENT ? lastEventNumber : details.eventNumber();
+            long number = details.eventNumber() == RecordAuditEvent.LATEST_EVENT_NUMBER
+                    ? lastEventNumber
+                    : details.eventNumber();
             if (bucketedEventNumbers.contains(number)) {
-                put(number, BUCKETED_OUTCOME_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
+                putEventRow(number, BUCKETED_OUTCOME_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
             } else if (number > lastUnbucketedEventNumber - EVENTS_MAX && number <= lastUnbucketedEventNumber) {
-                put(number, OUTCOME_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
+                putEventRow(number, OUTCOME_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
             }
             return number;
         }
         lastEventNumber++;
-        if (details.bucket().isEmpty()) {
+        if (details.retentionBucket().isEmpty()) {
             lastUnbucketedEventNumber = lastEventNumber;
-            put(lastEventNumber, EVENT_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
+            putEventRow(lastEventNumber, EVENT_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
             evict(lastEventNumber - EVENTS_MAX, EVENT_ROW_TYPE, OUTCOME_ROW_TYPE);
             return lastEventNumber;
         }
-        byte[] name = details.bucket().getBytes(StandardCharsets.UTF_8);
+        byte[] name = details.retentionBucket().getBytes(StandardCharsets.UTF_8);
         byte[] room = ByteBuffer.allocate(Short.BYTES + name.length)
                 .putShort((short) name.length)
                 .put(name)
                 .array();
-        put(lastEventNumber, BUCKETED_EVENT_ROW_TYPE, entryTimeMillis, room, details.content());
-        Deque<Long> held = addToBucket(details.bucket(), lastEventNumber);
+        putEventRow(lastEventNumber, BUCKETED_EVENT_ROW_TYPE, entryTimeMillis, room, details.content());
+        Deque<Long> held = addToBucket(details.retentionBucket(), lastEventNumber);
         while (held.size() > details.bucketCapacity()) {
             long oldest = held.remove();
             bucketedEventNumbers.remove(oldest);
@@ -136,19 +138,19 @@ public final class AuditLog implements CommandApplier {
         return lastEventNumber;
     }
 
-    private void put(long number, byte part, long millis, byte[] room, ByteBuffer content) {
+    private void putEventRow(long number, byte part, long millis, byte[] room, ByteBuffer content) {
         byte[] value = ByteBuffer.allocate(Long.BYTES + room.length + content.remaining())
                 .putLong(millis)
                 .put(room)
                 .put(content.duplicate())
                 .array();
-        pendingWrites.put(key(number, part), value);
+        pendingWrites.put(rowKey(number, part), value);
     }
 
     private void evict(long number, byte details, byte outcome) {
         if (number > 0) {
-            pendingWrites.delete(key(number, details));
-            pendingWrites.delete(key(number, outcome));
+            pendingWrites.delete(rowKey(number, details));
+            pendingWrites.delete(rowKey(number, outcome));
         }
     }
 
@@ -173,8 +175,8 @@ public final class AuditLog implements CommandApplier {
         ByteBuffer[] outcome = {null};
         store.scanBackwards(
                 Family.META,
-                key(0, EVENT_ROW_TYPE),
-                key(before == 0 ? Long.MAX_VALUE : before, EVENT_ROW_TYPE),
+                rowKey(0, EVENT_ROW_TYPE),
+                rowKey(before == 0 ? Long.MAX_VALUE : before, EVENT_ROW_TYPE),
                 (key, value) -> {
                     ByteBuffer row = ByteBuffer.wrap(value);
                     long millis = row.getLong();
@@ -187,7 +189,7 @@ public final class AuditLog implements CommandApplier {
                         return false;
                     }
                     if (part == BUCKETED_EVENT_ROW_TYPE) {
-                        readBucket(row);
+                        readBucketName(row);
                     }
                     ByteBuffer content = row.slice().asReadOnlyBuffer();
                     if (wanted.test(content)) {
@@ -201,13 +203,13 @@ public final class AuditLog implements CommandApplier {
     }
 
     /** Reads the bucket name, and advances the buffer past it. */
-    private static String readBucket(ByteBuffer row) {
+    private static String readBucketName(ByteBuffer row) {
         byte[] room = new byte[row.getShort() & 0xffff];
         row.get(room);
         return new String(room, StandardCharsets.UTF_8);
     }
 
-    private static byte[] key(long number, byte part) {
+    private static byte[] rowKey(long number, byte part) {
         return ByteBuffer.allocate(KEY_PREFIX.length + Long.BYTES + 1)
                 .put(KEY_PREFIX)
                 .putLong(number)

@@ -19,8 +19,8 @@ import java.util.UUID;
  * @param timeline the timeline that the leader writes; empty until the leader has begun one
  * @param parent the timeline before the current one, if there was one
  * @param gaps the most recent gaps, oldest first
- * @param gapsTotal the number of gaps that the broker group has ever had
- * @param graceUntilMillis nothing expires before this time, so that an operator can correct the window; 0 if never set
+ * @param totalGapCount the number of gaps that the broker group has ever had
+ * @param expirySuspendedUntilMillis nothing expires before this time, so that an operator can correct the window; 0 if never set
  */
 public record BackupState(
         Mode mode,
@@ -31,8 +31,8 @@ public record BackupState(
         Optional<TimelineFork> parent,
         BackupProgress progress,
         List<Gap> gaps,
-        long gapsTotal,
-        long graceUntilMillis) {
+        long totalGapCount,
+        long expirySuspendedUntilMillis) {
 
     public static final Duration RESTORE_WINDOW_DEFAULT = Duration.ofDays(7);
 
@@ -93,19 +93,19 @@ public record BackupState(
      *
      * @param timeline the ID of the parent
      * @param index the last log entry that both timelines share
-     * @param usable whether the new timeline may reuse the parent's objects; false if the backup was reset or disabled
+     * @param parentObjectsReusable whether the new timeline may reuse the parent's objects; false if the backup was reset or disabled
      *     in between
      */
-    public record TimelineFork(UUID timeline, long index, boolean usable) {}
+    public record TimelineFork(UUID timeline, long index, boolean parentObjectsReusable) {}
 
     /**
      * Log entries that retention deleted before the backup had confirmed them.
      *
      * @param fromMillis the last restorable time before the gap
-     * @param deletedMillis when retention last deleted entries of this gap
+     * @param lastDeletionMillis when retention last deleted entries of this gap
      * @param untilMillis the first restorable time after the gap; 0 while the backup has no checkpoint after it
      */
-    public record Gap(long firstIndex, long lastIndex, long fromMillis, long deletedMillis, long untilMillis) {
+    public record Gap(long firstIndex, long lastIndex, long fromMillis, long lastDeletionMillis, long untilMillis) {
 
         public boolean isOpen() {
             return untilMillis == 0;
@@ -116,19 +116,19 @@ public record BackupState(
      * Returns where a new backup timeline would branch off: at the last backed-up entry of the current timeline. If
      * nothing has been written to the current timeline yet, returns that timeline's own branch point.
      */
-    public Optional<TimelineFork> nextFork() {
-        return timeline.filter(current -> progress.recordNumber() > 0)
+    public Optional<TimelineFork> forkPointForNewTimeline() {
+        return timeline.filter(current -> progress.lastJournalRecordNumber() > 0)
                 .map(current -> new TimelineFork(current.id(), progress.archivedIndex(), true))
                 .or(() -> parent);
     }
 
     public boolean isInGracePeriod(long nowMillis) {
-        return nowMillis < graceUntilMillis;
+        return nowMillis < expirySuspendedUntilMillis;
     }
 
-    BackupState withGraceUntil(long next) {
+    BackupState withExpirySuspendedUntil(long next) {
         return new BackupState(
-                mode, restoreWindow, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, next);
+                mode, restoreWindow, sinceMillis, startIndex, timeline, parent, progress, gaps, totalGapCount, next);
     }
 
     BackupState withMode(Mode next) {
@@ -141,18 +141,36 @@ public record BackupState(
                 parent,
                 progress,
                 gaps,
-                gapsTotal,
-                graceUntilMillis);
+                totalGapCount,
+                expirySuspendedUntilMillis);
     }
 
     BackupState withRestoreWindow(Duration next) {
         return new BackupState(
-                mode, next, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
+                mode,
+                next,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                progress,
+                gaps,
+                totalGapCount,
+                expirySuspendedUntilMillis);
     }
 
     BackupState withStartIndex(long next) {
         return new BackupState(
-                mode, restoreWindow, sinceMillis, next, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
+                mode,
+                restoreWindow,
+                sinceMillis,
+                next,
+                timeline,
+                parent,
+                progress,
+                gaps,
+                totalGapCount,
+                expirySuspendedUntilMillis);
     }
 
     BackupState withProgress(BackupProgress next) {
@@ -165,8 +183,8 @@ public record BackupState(
                 parent,
                 next,
                 gaps,
-                gapsTotal,
-                graceUntilMillis);
+                totalGapCount,
+                expirySuspendedUntilMillis);
     }
 
     BackupState withGaps(List<Gap> next, long total) {
@@ -180,7 +198,7 @@ public record BackupState(
                 progress,
                 next,
                 total,
-                graceUntilMillis);
+                expirySuspendedUntilMillis);
     }
 
     BackupState withTimeline(Optional<BackupTimeline> next, Optional<TimelineFork> from, long nowMillis) {
@@ -193,31 +211,32 @@ public record BackupState(
                 from,
                 BackupProgress.NONE,
                 gaps,
-                gapsTotal,
-                graceUntilMillis);
+                totalGapCount,
+                expirySuspendedUntilMillis);
     }
 
     byte[] encode() {
-        int optionalBytes = graceUntilMillis != 0 ? 16 : startIndex != 0 ? 8 : 0;
+        int optionalBytes = expirySuspendedUntilMillis != 0 ? 16 : startIndex != 0 ? 8 : 0;
         int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + optionalBytes;
         ByteBuffer out = ByteBuffer.allocate(
-                bytes + (timeline.isPresent() ? BackupTimeline.BYTES : 0) + (parent.isPresent() ? 25 : 0));
+                bytes + (timeline.isPresent() ? BackupTimeline.ENCODED_BYTES : 0) + (parent.isPresent() ? 25 : 0));
         out.put(mode.code).putLong(restoreWindow.toMillis()).putLong(sinceMillis);
         out.put(encodeBoolean(timeline.isPresent()));
         timeline.ifPresent(present -> present.writeTo(out));
         out.put(encodeBoolean(parent.isPresent()));
-        parent.ifPresent(fork ->
-                BackupTimeline.putUuid(out, fork.timeline).putLong(fork.index).put(encodeBoolean(fork.usable)));
-        progress.writeTo(out).putLong(gapsTotal).putShort((short) gaps.size());
+        parent.ifPresent(fork -> BackupTimeline.putUuid(out, fork.timeline)
+                .putLong(fork.index)
+                .put(encodeBoolean(fork.parentObjectsReusable)));
+        progress.writeTo(out).putLong(totalGapCount).putShort((short) gaps.size());
         gaps.forEach(gap -> out.putLong(gap.firstIndex)
                 .putLong(gap.lastIndex)
                 .putLong(gap.fromMillis)
-                .putLong(gap.deletedMillis)
+                .putLong(gap.lastDeletionMillis)
                 .putLong(gap.untilMillis));
         if (out.hasRemaining()) {
             out.putLong(startIndex);
         }
-        return (out.hasRemaining() ? out.putLong(graceUntilMillis) : out).array();
+        return (out.hasRemaining() ? out.putLong(expirySuspendedUntilMillis) : out).array();
     }
 
     private static byte encodeBoolean(boolean set) {

@@ -33,7 +33,7 @@ public final class BackupTable implements CommandApplier {
     /** The maximum number of backup gaps that the replicated state remembers. All replicas must use the same limit. */
     static final int GAPS_MAX = 64;
 
-    private static final byte[] KEY = "backup".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] STATE_ROW_KEY = "backup".getBytes(StandardCharsets.US_ASCII);
 
     private final FeatureLevel features;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -58,7 +58,7 @@ public final class BackupTable implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        state = store.get(Family.META, KEY).map(BackupState::decode).orElse(BackupState.INITIAL);
+        state = store.get(Family.META, STATE_ROW_KEY).map(BackupState::decode).orElse(BackupState.INITIAL);
         publishChanges();
     }
 
@@ -102,7 +102,7 @@ public final class BackupTable implements CommandApplier {
 
     private BackupState withGracePeriod(BackupState from, long nowMillis) {
         return features.isOn(Feature.BACKUP_WINDOW_GRACE)
-                ? from.withGraceUntil(nowMillis + UndoWindow.RETENTION_REDUCTION.toMillis())
+                ? from.withExpirySuspendedUntil(nowMillis + UndoWindow.RETENTION_REDUCTION.toMillis())
                 : from;
     }
 
@@ -121,14 +121,14 @@ public final class BackupTable implements CommandApplier {
     }
 
     private BackupState disabledState(long nowMillis) {
-        return withoutTimeline(state, nowMillis).withMode(Mode.OFF).withGaps(List.of(), state.gapsTotal());
+        return withoutTimeline(state, nowMillis).withMode(Mode.OFF).withGaps(List.of(), state.totalGapCount());
     }
 
     /** Returns the state without a current backup timeline. The next timeline must upload everything again. */
     private static BackupState withoutTimeline(BackupState from, long nowMillis) {
         return from.withTimeline(
                 Optional.empty(),
-                from.nextFork().map(fork -> new TimelineFork(fork.timeline(), fork.index(), false)),
+                from.forkPointForNewTimeline().map(fork -> new TimelineFork(fork.timeline(), fork.index(), false)),
                 nowMillis);
     }
 
@@ -138,28 +138,31 @@ public final class BackupTable implements CommandApplier {
                 .filter(current ->
                         current.groupUuid().equals(next.groupUuid()) && current.recoveryEpoch() == next.recoveryEpoch())
                 .isPresent();
-        Optional<TimelineFork> parent = state.nextFork();
+        Optional<TimelineFork> parent = state.forkPointForNewTimeline();
         // The new timeline may reuse its parent's objects only if the backup was not reset after this was proposed.
-        boolean inheritable = command.inheritedIndex() == 0
-                || parent.filter(fork -> fork.usable() && fork.index() == command.inheritedIndex())
+        boolean inheritable = command.lastInheritedLogIndex() == 0
+                || parent.filter(
+                                fork -> fork.parentObjectsReusable() && fork.index() == command.lastInheritedLogIndex())
                         .isPresent();
         if (!state.mode().isArchiving() || owned || !inheritable) {
             return state;
         }
         return state.withTimeline(Optional.of(next), parent, nowMillis)
-                .withProgress(new BackupProgress(0, command.inheritedIndex(), 0, 0, 0, 0, 0, 0, ""));
+                .withProgress(new BackupProgress(0, command.lastInheritedLogIndex(), 0, 0, 0, 0, 0, 0, ""));
     }
 
     private BackupState recordProgress(RecordBackupProgress command, long nowMillis) {
         if (command.timeline().equals(RecordBackupProgress.NO_TIMELINE)) {
-            return command.takenOver() && state.timeline().isEmpty() ? state.withMode(Mode.TAKEN_OVER) : state;
+            return command.takenOverByOtherCluster() && state.timeline().isEmpty()
+                    ? state.withMode(Mode.TAKEN_OVER)
+                    : state;
         }
         if (state.timeline().filter(own -> own.id().equals(command.timeline())).isEmpty()) {
             return state;
         }
-        BackupState next = command.takenOver() ? state.withMode(Mode.TAKEN_OVER) : state;
+        BackupState next = command.takenOverByOtherCluster() ? state.withMode(Mode.TAKEN_OVER) : state;
         BackupProgress progress = command.progress();
-        if (progress.recordNumber() < state.progress().recordNumber()) {
+        if (progress.lastJournalRecordNumber() < state.progress().lastJournalRecordNumber()) {
             return next;
         }
         long windowStartMillis = state.isInGracePeriod(nowMillis)
@@ -172,11 +175,11 @@ public final class BackupTable implements CommandApplier {
                                 gap.firstIndex(),
                                 gap.lastIndex(),
                                 gap.fromMillis(),
-                                gap.deletedMillis(),
+                                gap.lastDeletionMillis(),
                                 progress.checkpointMillis())
                         : gap)
                 .toList();
-        return next.withProgress(progress).withGaps(gaps, state.gapsTotal());
+        return next.withProgress(progress).withGaps(gaps, state.totalGapCount());
     }
 
     /**
@@ -192,13 +195,14 @@ public final class BackupTable implements CommandApplier {
         if (!gaps.isEmpty() && gaps.get(gaps.size() - 1).isOpen()) {
             Gap open = gaps.remove(gaps.size() - 1);
             gaps.add(new Gap(open.firstIndex(), upToIndex, open.fromMillis(), entryTimeMillis, 0));
-            state = state.withGaps(gaps, state.gapsTotal());
+            state = state.withGaps(gaps, state.totalGapCount());
             return;
         }
         long archivedMillis = state.progress().archivedMillis();
         gaps.add(new Gap(
                 firstIndex, upToIndex, archivedMillis == 0 ? state.sinceMillis() : archivedMillis, entryTimeMillis, 0));
-        state = state.withGaps(gaps.subList(Math.max(0, gaps.size() - GAPS_MAX), gaps.size()), state.gapsTotal() + 1);
+        state = state.withGaps(
+                gaps.subList(Math.max(0, gaps.size() - GAPS_MAX), gaps.size()), state.totalGapCount() + 1);
     }
 
     /**
@@ -220,7 +224,7 @@ public final class BackupTable implements CommandApplier {
     @Override
     public void writeChanges(StateStore.Batch batch) {
         if (!state.equals(visibleState)) {
-            batch.put(Family.META, KEY, state.encode());
+            batch.put(Family.META, STATE_ROW_KEY, state.encode());
         }
     }
 

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
  * of the Raft log. The timeline's journal records which log entries are in the backup. Times are in epoch milliseconds,
  * and 0 means none.
  *
- * @param recordNumber the number of the newest journal record; 0 if the journal is empty
+ * @param lastJournalRecordNumber the number of the newest journal record; 0 if the journal is empty
  * @param archivedIndex the last log entry in the journal
  * @param archivedMillis the time of that entry
  * @param checkpointIndex the log index of the newest restorable checkpoint; 0 if there is none
@@ -15,10 +15,10 @@ import java.nio.ByteBuffer;
  * @param restorableFromMillis the earliest time to which the broker group can be restored
  * @param sizeBytes the size of the timeline's objects
  * @param verifiedMillis the time of the last daily verification
- * @param corruption the problem that this verification found; empty if it found none
+ * @param detectedCorruption the problem that this verification found; empty if it found none
  */
 public record BackupProgress(
-        long recordNumber,
+        long lastJournalRecordNumber,
         long archivedIndex,
         long archivedMillis,
         long checkpointIndex,
@@ -26,14 +26,14 @@ public record BackupProgress(
         long restorableFromMillis,
         long sizeBytes,
         long verifiedMillis,
-        String corruption) {
+        String detectedCorruption) {
 
     public static final BackupProgress NONE = new BackupProgress(0, 0, 0, 0, 0, 0, 0, 0, "");
 
     /** Returns a copy with the time and the result of the latest daily verification of the backup. */
     public BackupProgress withVerificationResult(long millis, String found) {
         return new BackupProgress(
-                recordNumber,
+                lastJournalRecordNumber,
                 archivedIndex,
                 archivedMillis,
                 checkpointIndex,
@@ -46,11 +46,11 @@ public record BackupProgress(
 
     /** Returns the number of bytes that {@link #writeTo} writes. */
     public int encodedBytes() {
-        return 8 * 8 + CommandStringCodec.encode(corruption).length;
+        return 8 * 8 + CommandStringCodec.encode(detectedCorruption).length;
     }
 
     public ByteBuffer writeTo(ByteBuffer target) {
-        return target.putLong(recordNumber)
+        return target.putLong(lastJournalRecordNumber)
                 .putLong(archivedIndex)
                 .putLong(archivedMillis)
                 .putLong(checkpointIndex)
@@ -58,7 +58,7 @@ public record BackupProgress(
                 .putLong(restorableFromMillis)
                 .putLong(sizeBytes)
                 .putLong(verifiedMillis)
-                .put(CommandStringCodec.encode(corruption));
+                .put(CommandStringCodec.encode(detectedCorruption));
     }
 
     /** Reads the bytes that {@link #writeTo} wrote. */

@@ -9,9 +9,9 @@ import java.util.UUID;
  */
 public record BackupTimeline(UUID id, UUID groupUuid, long recoveryEpoch) {
 
-    public static final int BYTES = 16 + 16 + 8;
+    public static final int ENCODED_BYTES = 16 + 16 + 8;
 
-    /** Writes {@link #BYTES} bytes at the buffer's position. */
+    /** Writes {@link #ENCODED_BYTES} bytes at the buffer's position. */
     public ByteBuffer writeTo(ByteBuffer target) {
         return putUuid(putUuid(target, id), groupUuid).putLong(recoveryEpoch);
     }

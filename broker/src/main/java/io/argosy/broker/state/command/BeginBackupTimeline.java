@@ -8,10 +8,10 @@ import java.nio.ByteBuffer;
  * current timeline already has the same broker group UUID and recovery epoch. The package documentation specifies the
  * layout.
  *
- * @param inheritedIndex the last log entry that the new timeline reuses from the previous timeline instead of uploading
+ * @param lastInheritedLogIndex the last log entry that the new timeline reuses from the previous timeline instead of uploading
  *     it again; 0 if it reuses none
  */
-public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline, long inheritedIndex)
+public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline, long lastInheritedLogIndex)
         implements Command {
 
     @Override
@@ -21,8 +21,8 @@ public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline,
 
     @Override
     public ByteBuffer encode() {
-        return timeline.writeTo(CommandCodec.allocate(this, BackupTimeline.BYTES + 8))
-                .putLong(inheritedIndex)
+        return timeline.writeTo(CommandCodec.allocate(this, BackupTimeline.ENCODED_BYTES + 8))
+                .putLong(lastInheritedLogIndex)
                 .flip();
     }
 

@@ -16,11 +16,11 @@ final class CommandCodec {
     private CommandCodec() {}
 
     /** Returns the layout version of a settings command. */
-    static byte version(boolean copy) {
+    static byte settingsLayoutVersion(boolean copy) {
         return copy ? VERSION_SETTINGS_COPY : VERSION;
     }
 
-    static boolean isSettingsCopy(ByteBuffer payload) {
+    static boolean isSettingsFromOtherBrokerGroup(ByteBuffer payload) {
         return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_SETTINGS_COPY;
     }
 

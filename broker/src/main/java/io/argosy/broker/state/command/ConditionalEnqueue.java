@@ -23,13 +23,13 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     private static final byte CAUSE_REDRIVE_TO_GROUP = 6;
 
     /** The {@link Cause} follows the header, a part count (2 bytes) and the kind of cause (1 byte). */
-    private static final int CAUSE_POSITION = HEADER_BYTES + 3;
+    private static final int CAUSE_FIELD_POSITION = HEADER_BYTES + 3;
 
     /** The reason for enqueuing the messages, which is also the precondition of the command. */
     public sealed interface Cause {
 
         /** Returns the message that moves into or out of a dead-letter queue; empty for other causes. */
-        default Optional<LeasedMessage> movedMessage() {
+        default Optional<LeasedMessage> deadLetteredOrRedrivenMessage() {
             if (this instanceof RedriveToGroup redrive) {
                 return Optional.of(redrive.deadLetter());
             }
@@ -158,7 +158,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      */
     public record AtomicSend(List<QueueTarget> targets, List<LeasedMessage> ackedMessages) implements Cause {
 
-        private static final int TARGET_BYTES = 10;
+        private static final int BYTES_PER_TARGET = 10;
 
         public AtomicSend {
             targets = List.copyOf(targets);
@@ -169,7 +169,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             List<byte[]> inputs =
                     ackedMessages.stream().map(LeasedMessage::encodeCause).toList();
             int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
-            ByteBuffer subject = ByteBuffer.allocate(2 + TARGET_BYTES * targets.size() + inputBytes);
+            ByteBuffer subject = ByteBuffer.allocate(2 + BYTES_PER_TARGET * targets.size() + inputBytes);
             subject.putShort((short) targets.size());
             for (QueueTarget target : targets) {
                 subject.putInt(target.topicId).putInt(target.queueId).putShort((short) target.messageCount);
@@ -237,7 +237,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     private static ByteBuffer messages(ByteBuffer payload) {
-        long subjectAt = (long) payload.position() + CAUSE_POSITION;
+        long subjectAt = (long) payload.position() + CAUSE_FIELD_POSITION;
         long lengthAt = subjectAt + 4 + (subjectAt + 4 <= payload.limit() ? payload.getInt((int) subjectAt) : 0);
         int length = lengthAt >= subjectAt && lengthAt + 4 <= payload.limit() ? payload.getInt((int) lengthAt) : -1;
         if (length < 0 || lengthAt + 4 + length != payload.limit()) {
@@ -249,7 +249,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     /** Returns the only consumer group that may receive the messages, if any. Only a redrive can have one. */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
-                || payload.get(payload.position() + CAUSE_POSITION - 1) != CAUSE_REDRIVE_TO_GROUP) {
+                || payload.get(payload.position() + CAUSE_FIELD_POSITION - 1) != CAUSE_REDRIVE_TO_GROUP) {
             return Optional.empty();
         }
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());

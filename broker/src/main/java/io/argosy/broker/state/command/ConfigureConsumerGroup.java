@@ -28,7 +28,7 @@ public record ConfigureConsumerGroup(
         byte[] attributes = settings.encode();
         return CommandCodec.allocate(
                         this,
-                        CommandCodec.version(copiedFromOtherBrokerGroup),
+                        CommandCodec.settingsLayoutVersion(copiedFromOtherBrokerGroup),
                         nameBytes.length + 1 + attributes.length)
                 .put(nameBytes)
                 .put((byte) settings.attributeCount())
@@ -38,9 +38,9 @@ public record ConfigureConsumerGroup(
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE_GROUP command of a known version */
     public static ConfigureConsumerGroup decode(ByteBuffer payload) {
-        boolean copy = CommandCodec.isSettingsCopy(payload);
+        boolean copy = CommandCodec.isSettingsFromOtherBrokerGroup(payload);
         return CommandCodec.decode(
-                payload, Kind.CONFIGURE_GROUP, CommandCodec.version(copy), (timestampMillis, rest) -> {
+                payload, Kind.CONFIGURE_GROUP, CommandCodec.settingsLayoutVersion(copy), (timestampMillis, rest) -> {
                     String name = CommandStringCodec.get(rest);
                     ConsumerGroupSettings settings = ConsumerGroupSettings.NONE;
                     for (int left = rest.get(); left > 0; left--) {

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 public record ConfigureTopic(
         long timestampMillis, String name, TopicSettings settings, boolean copiedFromOtherBrokerGroup)
         implements Command {
-    private static final byte TARGET_TYPE = 1;
+    private static final byte TOPIC_TARGET_TYPE_CODE = 1;
 
     /** Creates the command for an operator's change, as opposed to a copy from another broker group. */
     public ConfigureTopic(long timestampMillis, String name, TopicSettings settings) {
@@ -28,19 +28,26 @@ public record ConfigureTopic(
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
         ByteBuffer payload = CommandCodec.allocate(
-                this, CommandCodec.version(copiedFromOtherBrokerGroup), 1 + nameBytes.length + attributes.length);
-        return payload.put(TARGET_TYPE).put(nameBytes).put(attributes).flip();
+                this,
+                CommandCodec.settingsLayoutVersion(copiedFromOtherBrokerGroup),
+                1 + nameBytes.length + attributes.length);
+        return payload.put(TOPIC_TARGET_TYPE_CODE)
+                .put(nameBytes)
+                .put(attributes)
+                .flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE command of a topic and of a known version */
     public static ConfigureTopic decode(ByteBuffer payload) {
-        boolean copy = CommandCodec.isSettingsCopy(payload);
-        return CommandCodec.decode(payload, Kind.CONFIGURE, CommandCodec.version(copy), (timestampMillis, rest) -> {
-            byte subject = rest.get();
-            if (subject != TARGET_TYPE) {
-                throw new IllegalArgumentException("CONFIGURE command of the unknown subject " + subject);
-            }
-            return new ConfigureTopic(timestampMillis, CommandStringCodec.get(rest), TopicSettings.decode(rest), copy);
-        });
+        boolean copy = CommandCodec.isSettingsFromOtherBrokerGroup(payload);
+        return CommandCodec.decode(
+                payload, Kind.CONFIGURE, CommandCodec.settingsLayoutVersion(copy), (timestampMillis, rest) -> {
+                    byte subject = rest.get();
+                    if (subject != TOPIC_TARGET_TYPE_CODE) {
+                        throw new IllegalArgumentException("CONFIGURE command of the unknown subject " + subject);
+                    }
+                    return new ConfigureTopic(
+                            timestampMillis, CommandStringCodec.get(rest), TopicSettings.decode(rest), copy);
+                });
     }
 }

@@ -27,7 +27,7 @@ import java.util.Optional;
  * default.
  */
 public record ConsumerGroupSettings(
-        Optional<Integer> attempts,
+        Optional<Integer> deliveryAttempts,
         Optional<List<Duration>> retryDelays,
         Optional<StartPosition> start,
         Optional<Pause> pause,
@@ -66,8 +66,8 @@ public record ConsumerGroupSettings(
     public static final Duration FILTER_RETENTION_MAX = Duration.ofDays(7);
 
     private static final byte ATTEMPTS_TAG = 2;
-    private static final byte DELAYS_TAG = 3;
-    private static final byte START_TAG = 4;
+    private static final byte RETRY_DELAYS_TAG = 3;
+    private static final byte START_POSITION_TAG = 4;
     private static final byte PAUSE_TAG = 5;
     private static final byte FILTER_RETENTION_TAG = 6;
     private static final byte CHANGE_TIME_TAG = 7;
@@ -75,8 +75,8 @@ public record ConsumerGroupSettings(
     private static final byte ACK_TIMEOUT_TAG = 10;
 
     /** Returns the maximum number of delivery attempts: the configured value, or the default. */
-    public int effectiveAttempts() {
-        return attempts.orElse(ClientSettingsPolicy.DEFAULT.deliveryAttempts());
+    public int effectiveDeliveryAttempts() {
+        return deliveryAttempts.orElse(ClientSettingsPolicy.DEFAULT.deliveryAttempts());
     }
 
     /** Returns the redelivery delays: the configured values, or the default. */
@@ -90,7 +90,7 @@ public record ConsumerGroupSettings(
      * after exactly that many attempts.
      */
     public boolean waitsIfAllMessagesFail() {
-        return allFailPolicy.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());
+        return allFailPolicy.map(AllFailPolicy.WAIT::equals).orElse(deliveryAttempts.isEmpty());
     }
 
     /**
@@ -164,18 +164,18 @@ public record ConsumerGroupSettings(
     /** Returns these settings with another retention time for the filters of offline consumers. */
     public ConsumerGroupSettings withFilterRetention(Optional<Duration> time) {
         return new ConsumerGroupSettings(
-                attempts, retryDelays, start, pause, time, allFailPolicy, ackTimeout, changedMillis);
+                deliveryAttempts, retryDelays, start, pause, time, allFailPolicy, ackTimeout, changedMillis);
     }
 
     /** Returns a copy of these settings with another policy for when the consumers fail on every message. */
-    public ConsumerGroupSettings ifAllFail(Optional<AllFailPolicy> what) {
+    public ConsumerGroupSettings withAllFailPolicy(Optional<AllFailPolicy> what) {
         return new ConsumerGroupSettings(
-                attempts, retryDelays, start, pause, filterRetention, what, ackTimeout, changedMillis);
+                deliveryAttempts, retryDelays, start, pause, filterRetention, what, ackTimeout, changedMillis);
     }
 
     public ConsumerGroupSettings ackTimeout(Optional<Duration> timeout) {
         return new ConsumerGroupSettings(
-                attempts, retryDelays, start, pause, filterRetention, allFailPolicy, timeout, changedMillis);
+                deliveryAttempts, retryDelays, start, pause, filterRetention, allFailPolicy, timeout, changedMillis);
     }
 
     /** Returns whether the consumer group skips the messages that were stored before it subscribed. */
@@ -186,7 +186,7 @@ public record ConsumerGroupSettings(
     /** Returns these settings with another modification time. */
     public ConsumerGroupSettings withChangeTime(long millis) {
         return new ConsumerGroupSettings(
-                attempts, retryDelays, start, pause, filterRetention, allFailPolicy, ackTimeout, millis);
+                deliveryAttempts, retryDelays, start, pause, filterRetention, allFailPolicy, ackTimeout, millis);
     }
 
     /**
@@ -203,8 +203,8 @@ public record ConsumerGroupSettings(
     }
 
     /** Returns whether these settings make a consumer group behave differently from one without settings. */
-    public boolean hasEffect(long nowMillis) {
-        return attempts.isPresent()
+    public boolean differsFromDefaults(long nowMillis) {
+        return deliveryAttempts.isPresent()
                 || retryDelays.isPresent()
                 || start.isPresent()
                 || filterRetention.isPresent()
@@ -216,7 +216,7 @@ public record ConsumerGroupSettings(
     /** Returns these settings overridden by the values present in {@code other}. The modification time is unchanged. */
     public ConsumerGroupSettings mergedWith(ConsumerGroupSettings other) {
         return new ConsumerGroupSettings(
-                other.attempts.or(() -> attempts).filter(number -> number > 0),
+                other.deliveryAttempts.or(() -> deliveryAttempts).filter(number -> number > 0),
                 other.retryDelays.or(() -> retryDelays).filter(list -> !list.isEmpty()),
                 other.start.or(() -> start),
                 other.pause.or(() -> pause).filter(until -> until.untilMillis > 0),
@@ -228,7 +228,7 @@ public record ConsumerGroupSettings(
 
     /** Returns the number of attributes that {@link #encode} writes. */
     public int attributeCount() {
-        return (attempts.isPresent() ? 1 : 0)
+        return (deliveryAttempts.isPresent() ? 1 : 0)
                 + (retryDelays.isPresent() ? 1 : 0)
                 + (start.isPresent() ? 1 : 0)
                 + (pause.isPresent() ? 1 : 0)
@@ -244,12 +244,14 @@ public record ConsumerGroupSettings(
         int delayBytes = 8 * retryDelays.map(List::size).orElse(0);
         ByteBuffer bytes =
                 ByteBuffer.allocate(attributeCount() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
-        attempts.ifPresent(number -> bytes.put(ATTEMPTS_TAG).putShort((short) 4).putInt(number));
+        deliveryAttempts.ifPresent(
+                number -> bytes.put(ATTEMPTS_TAG).putShort((short) 4).putInt(number));
         retryDelays.ifPresent(list -> {
-            bytes.put(DELAYS_TAG).putShort((short) delayBytes);
+            bytes.put(RETRY_DELAYS_TAG).putShort((short) delayBytes);
             list.forEach(delay -> bytes.putLong(delay.toMillis()));
         });
-        start.ifPresent(value -> bytes.put(START_TAG).putShort((short) 1).put(value.code));
+        start.ifPresent(
+                value -> bytes.put(START_POSITION_TAG).putShort((short) 1).put(value.code));
         pause.ifPresent(value -> bytes.put(PAUSE_TAG)
                 .putShort((short) (8 + reason.length))
                 .putLong(value.untilMillis)
@@ -274,26 +276,26 @@ public record ConsumerGroupSettings(
     public ConsumerGroupSettings withAttribute(byte id, ByteBuffer source, int length) {
         if (id == ATTEMPTS_TAG && length == 4) {
             return withAttribute(Optional.of(source.getInt()), retryDelays, start, pause);
-        } else if (id == DELAYS_TAG && length % 8 == 0) {
+        } else if (id == RETRY_DELAYS_TAG && length % 8 == 0) {
             List<Duration> list = new ArrayList<>();
             for (int left = length / 8; left > 0; left--) {
                 list.add(Duration.ofMillis(source.getLong()));
             }
-            return withAttribute(attempts, Optional.of(list), start, pause);
-        } else if (id == START_TAG && length == 1) {
-            return withAttribute(attempts, retryDelays, Optional.of(StartPosition.ofCode(source.get())), pause);
+            return withAttribute(deliveryAttempts, Optional.of(list), start, pause);
+        } else if (id == START_POSITION_TAG && length == 1) {
+            return withAttribute(deliveryAttempts, retryDelays, Optional.of(StartPosition.ofCode(source.get())), pause);
         } else if (id == PAUSE_TAG && length >= 8) {
             long untilMillis = source.getLong();
             byte[] reason = new byte[length - 8];
             source.get(reason);
             Pause decoded = new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8));
-            return withAttribute(attempts, retryDelays, start, Optional.of(decoded));
+            return withAttribute(deliveryAttempts, retryDelays, start, Optional.of(decoded));
         } else if (id == FILTER_RETENTION_TAG && length == 8) {
             return withFilterRetention(Optional.of(Duration.ofMillis(source.getLong())));
         } else if (id == CHANGE_TIME_TAG && length == 8) {
             return withChangeTime(source.getLong());
         } else if (id == ALL_FAIL_POLICY_TAG && length == 1) {
-            return ifAllFail(Optional.of(AllFailPolicy.ofCode(source.get())));
+            return withAllFailPolicy(Optional.of(AllFailPolicy.ofCode(source.get())));
         } else if (id == ACK_TIMEOUT_TAG && length == 8) {
             return ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
         }

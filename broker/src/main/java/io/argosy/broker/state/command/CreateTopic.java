@@ -31,7 +31,7 @@ public record CreateTopic(
 
     private static final byte VERSION = 1;
     /** Layout version 2 appends {@link TopicSettings}. Used only for settings that version 1 cannot express. */
-    private static final byte VERSION_SETTINGS = 2;
+    private static final byte VERSION_WITH_SETTINGS = 2;
 
     /** Creates the command with default settings, which every broker version can apply. */
     public CreateTopic(long timestampMillis, String name, int queueCount, Duration retention) {
@@ -84,7 +84,7 @@ public record CreateTopic(
                 && reserve.isEmpty();
         byte[] settings = plain ? new byte[0] : settings().encode();
         ByteBuffer payload = CommandCodec.allocate(
-                this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
+                this, plain ? VERSION : VERSION_WITH_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
         payload.putInt(queueCount).putLong(retention.toMillis());
         return payload.put(nameBytes).put(settings).flip();
     }
@@ -103,9 +103,9 @@ public record CreateTopic(
 
     /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of a known version */
     public static CreateTopic decode(ByteBuffer payload) {
-        boolean settings = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SETTINGS;
+        boolean settings = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_WITH_SETTINGS;
         return CommandCodec.decode(
-                payload, Kind.CREATE_TOPIC, settings ? VERSION_SETTINGS : VERSION, (timestampMillis, rest) -> {
+                payload, Kind.CREATE_TOPIC, settings ? VERSION_WITH_SETTINGS : VERSION, (timestampMillis, rest) -> {
                     int queueCount = rest.getInt();
                     Duration retention = Duration.ofMillis(rest.getLong());
                     String name = CommandStringCodec.get(rest);

@@ -68,11 +68,11 @@ public final class PublishBatch implements Command {
     }
 
     /** Returns the upper half of the hash of the producer's client id. Both halves are 0 if deduplication is off. */
-    public long clientHashHigh() {
+    public long clientHashHighBits() {
         return payload.getLong(startPosition + 18);
     }
 
-    public long clientHashLow() {
+    public long clientHashLowBits() {
         return payload.getLong(startPosition + 26);
     }
 

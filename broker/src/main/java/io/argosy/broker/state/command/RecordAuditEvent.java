@@ -6,26 +6,26 @@ import java.nio.ByteBuffer;
  * The command that records an operator action in the audit log before the action runs, or records its outcome
  * afterwards. The package documentation specifies the layout.
  *
- * @param eventNumber the number of the audit event whose outcome is recorded; {@link #NEW_EVENT} to record a new event
- * @param bucket the category of a new event, each of which has its own retention limit; empty in layout version 1
+ * @param eventNumber the number of the audit event whose outcome is recorded; {@link #NEW_EVENT_NUMBER} to record a new event
+ * @param retentionBucket the category of a new event, each of which has its own retention limit; empty in layout version 1
  * @param bucketCapacity the number of events that the category retains
  * @param content the serialized event or outcome, from position to limit; opaque to the state machine
  */
 public record RecordAuditEvent(
-        long timestampMillis, long eventNumber, String bucket, int bucketCapacity, ByteBuffer content)
+        long timestampMillis, long eventNumber, String retentionBucket, int bucketCapacity, ByteBuffer content)
         implements Command {
 
-    public static final long NEW_EVENT = 0;
+    public static final long NEW_EVENT_NUMBER = 0;
 
     /** The event number that stands for the most recently recorded event, from feature level 15 on. */
-    public static final long LATEST_EVENT = -1;
+    public static final long LATEST_EVENT_NUMBER = -1;
 
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_BUCKET = 2;
 
     public RecordAuditEvent {
         content = content.asReadOnlyBuffer();
-        if (!bucket.isEmpty() && (eventNumber != NEW_EVENT || bucketCapacity < 1)) {
+        if (!retentionBucket.isEmpty() && (eventNumber != NEW_EVENT_NUMBER || bucketCapacity < 1)) {
             throw new IllegalArgumentException("change " + eventNumber + " with bucket capacity " + bucketCapacity);
         }
     }
@@ -42,12 +42,14 @@ public record RecordAuditEvent(
 
     @Override
     public ByteBuffer encode() {
-        byte[] name = CommandStringCodec.encode(bucket);
-        int roomBytes = bucket.isEmpty() ? 0 : name.length + 4;
+        byte[] name = CommandStringCodec.encode(retentionBucket);
+        int roomBytes = retentionBucket.isEmpty() ? 0 : name.length + 4;
         ByteBuffer payload = CommandCodec.allocate(
-                this, bucket.isEmpty() ? VERSION : VERSION_WITH_BUCKET, 8 + roomBytes + 4 + content.remaining());
+                this,
+                retentionBucket.isEmpty() ? VERSION : VERSION_WITH_BUCKET,
+                8 + roomBytes + 4 + content.remaining());
         payload.putLong(eventNumber);
-        if (!bucket.isEmpty()) {
+        if (!retentionBucket.isEmpty()) {
             payload.put(name).putInt(bucketCapacity);
         }
         return payload.putInt(content.remaining()).put(content.duplicate()).flip();

@@ -7,9 +7,10 @@ import java.util.UUID;
  * The command with which the leader tells all replicas how far the backup has come. It has no effect unless
  * {@code timeline} is the backup's current timeline. The package documentation specifies the layout.
  *
- * @param takenOver whether another cluster has taken over the backup, so that this broker group must reject clients
+ * @param takenOverByOtherCluster whether another cluster has taken over the backup, so that this broker group must reject clients
  */
-public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean takenOver, BackupProgress progress)
+public record RecordBackupProgress(
+        long timestampMillis, UUID timeline, boolean takenOverByOtherCluster, BackupProgress progress)
         implements Command {
 
     /** The timeline in a report of a take-over that was found while the backup was reset or disabled. */
@@ -23,7 +24,7 @@ public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean 
     @Override
     public ByteBuffer encode() {
         ByteBuffer payload = CommandCodec.allocate(this, 16 + 1 + progress.encodedBytes());
-        return progress.writeTo(BackupTimeline.putUuid(payload, timeline).put((byte) (takenOver ? 1 : 0)))
+        return progress.writeTo(BackupTimeline.putUuid(payload, timeline).put((byte) (takenOverByOtherCluster ? 1 : 0)))
                 .flip();
     }
 

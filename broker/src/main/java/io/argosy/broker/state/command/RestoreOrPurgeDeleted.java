@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  *     until then. With {@link Action#GONE}, it identifies the deletion to purge, so that a late command cannot purge a
  *     newer deletion
  * @param settingsMillisOrNonce for a topic with {@link Action#REPLACE}, the modification time of its settings; see
- *     {@link SettingsTimestamp#ofReplacement}. For a consumer group, the lowest nonce (delivery number) of a valid
+ *     {@link SettingsTimestamp#changeMillisOfReplacement}. For a consumer group, the lowest nonce (delivery number) of a valid
  *     receipt handle. Older handles may belong to another consumer group that had the name in the meantime
  * @param name the name under which the topic or consumer group is restored
  */

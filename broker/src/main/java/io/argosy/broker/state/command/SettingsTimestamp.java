@@ -12,7 +12,7 @@ public final class SettingsTimestamp {
      * (time 0), but loses to any later change. That matters if an operator creates a topic again while the broker group
      * that has it is unresponsive: the earlier changes survive.
      */
-    public static final long CREATION = 1;
+    public static final long INITIAL_CHANGE_MILLIS = 1;
 
     private SettingsTimestamp() {}
 
@@ -35,7 +35,7 @@ public final class SettingsTimestamp {
      * @param requested the modification time in the command. For a topic, it is the same in all broker groups. If their
      *     retentions differ, the times therefore tie, and the longest retention wins
      */
-    public static long ofReplacement(long own, long replaced, long requested) {
+    public static long changeMillisOfReplacement(long own, long replaced, long requested) {
         return Math.max(Math.max(own, replaced) + 1, requested);
     }
 }

@@ -6,16 +6,16 @@ package io.argosy.broker.state.command;
  * several commands are in flight. The limits apply only if the command raises the reserve.
  *
  * @param bytes the size of the reserve; 0 removes it
- * @param poolBytes the limit for the sum of the reserves of all topics
- * @param namespaceBytes the limit for the sum of the reserves in the topic's namespace
+ * @param poolLimitBytes the limit for the sum of the reserves of all topics
+ * @param namespaceLimitBytes the limit for the sum of the reserves in the topic's namespace
  */
-public record TopicReserve(long bytes, long poolBytes, long namespaceBytes) {
+public record TopicReserve(long bytes, long poolLimitBytes, long namespaceLimitBytes) {
 
     /** The value of a limit that does not apply. */
     public static final long UNLIMITED = Long.MAX_VALUE;
 
     /** Returns a reserve that is accepted without a check, for a stored row or a copy from another broker group. */
-    public static TopicReserve unchecked(long bytes) {
+    public static TopicReserve withoutLimits(long bytes) {
         return new TopicReserve(bytes, UNLIMITED, UNLIMITED);
     }
 }

@@ -35,10 +35,10 @@ public record TopicSettings(
         OptionalInt fifoQueueCount,
         long changedMillis,
         long restorableUntilMillis,
-        RetentionGracePeriod oldRetention,
+        RetentionGracePeriod retentionGracePeriod,
         Optional<TopicReserve> reserve) {
 
-    private static final byte WHEN_FULL_TAG = 1;
+    private static final byte FULL_LOG_POLICY_TAG = 1;
     private static final byte RETENTION_TAG = 2;
     private static final byte TYPE_TAG = 3;
     private static final byte PERMISSION_TAG = 4;
@@ -46,9 +46,9 @@ public record TopicSettings(
     private static final byte FIFO_QUEUES_TAG = 6;
     private static final byte CHANGE_TIME_TAG = 7;
     private static final byte DELETED_TAG = 8;
-    private static final byte OLD_RETENTION_TAG = 9;
+    private static final byte RETENTION_GRACE_PERIOD_TAG = 9;
     private static final byte RESERVE_TAG = 10;
-    private static final int BYTES_MAX = 128;
+    private static final int ENCODED_BYTES_MAX = 128;
 
     /**
      * Orders settings by modification time. On a tie, the longer retention wins. The reserve is compared last, so that
@@ -106,12 +106,12 @@ public record TopicSettings(
                 && changedMillis == 0
                 && restorableUntilMillis == 0
                 && reserve.isEmpty()
-                && oldRetention.equals(RetentionGracePeriod.NONE);
+                && retentionGracePeriod.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
-        return copyWith(millis, oldRetention, reserve);
+        return copyWith(millis, retentionGracePeriod, reserve);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
@@ -121,7 +121,7 @@ public record TopicSettings(
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
-        return copyWith(changedMillis, oldRetention, other);
+        return copyWith(changedMillis, retentionGracePeriod, other);
     }
 
     private TopicSettings copyWith(
@@ -148,7 +148,7 @@ public record TopicSettings(
      * Returns whether these settings include the retention, the permission, the full-log policy or the reserve. Those
      * four are synchronized between the broker groups that host the topic.
      */
-    public boolean hasSharedSettings() {
+    public boolean hasClusterWideSettings() {
         return whenFull.isPresent() || retention.isPresent() || permission.isPresent() || reserve.isPresent();
     }
 
@@ -161,8 +161,8 @@ public record TopicSettings(
     }
 
     public byte[] encode() {
-        ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX).position(1);
-        whenFull.ifPresent(value -> addAttribute(bytes, WHEN_FULL_TAG, 1).put(value.code()));
+        ByteBuffer bytes = ByteBuffer.allocate(ENCODED_BYTES_MAX).position(1);
+        whenFull.ifPresent(value -> addAttribute(bytes, FULL_LOG_POLICY_TAG, 1).put(value.code()));
         retention.ifPresent(value -> addAttribute(bytes, RETENTION_TAG, 8).putLong(value.toMillis()));
         type.ifPresent(value -> addAttribute(bytes, TYPE_TAG, 1).put(value.code()));
         permission.ifPresent(value -> addAttribute(bytes, PERMISSION_TAG, 1).put(value.code()));
@@ -175,15 +175,15 @@ public record TopicSettings(
         if (restorableUntilMillis != 0) {
             addAttribute(bytes, DELETED_TAG, 8).putLong(restorableUntilMillis);
         }
-        if (!oldRetention.equals(RetentionGracePeriod.NONE)) {
-            addAttribute(bytes, OLD_RETENTION_TAG, 16)
-                    .putLong(oldRetention.untilMillis())
-                    .putLong(oldRetention.retention().toMillis());
+        if (!retentionGracePeriod.equals(RetentionGracePeriod.NONE)) {
+            addAttribute(bytes, RETENTION_GRACE_PERIOD_TAG, 16)
+                    .putLong(retentionGracePeriod.untilMillis())
+                    .putLong(retentionGracePeriod.retention().toMillis());
         }
         reserve.ifPresent(value -> addAttribute(bytes, RESERVE_TAG, 24)
                 .putLong(value.bytes())
-                .putLong(value.poolBytes())
-                .putLong(value.namespaceBytes()));
+                .putLong(value.poolLimitBytes())
+                .putLong(value.namespaceLimitBytes()));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -211,7 +211,7 @@ public record TopicSettings(
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
-            if (id == WHEN_FULL_TAG && length == 1) {
+            if (id == FULL_LOG_POLICY_TAG && length == 1) {
                 whenFull = Optional.of(FullLogPolicy.ofCode(source.get()));
             } else if (id == RETENTION_TAG && length == 8) {
                 retention = Optional.of(Duration.ofMillis(source.getLong()));
@@ -227,7 +227,7 @@ public record TopicSettings(
                 changedMillis = source.getLong();
             } else if (id == DELETED_TAG && length == 8) {
                 deletedUntilMillis = source.getLong();
-            } else if (id == OLD_RETENTION_TAG && length == 16) {
+            } else if (id == RETENTION_GRACE_PERIOD_TAG && length == 16) {
                 old = new RetentionGracePeriod(source.getLong(), Duration.ofMillis(source.getLong()));
             } else if (id == RESERVE_TAG && length == 24) {
                 reserve = Optional.of(new TopicReserve(source.getLong(), source.getLong(), source.getLong()));

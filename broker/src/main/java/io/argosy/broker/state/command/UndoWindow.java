@@ -9,7 +9,7 @@ import java.time.Duration;
 public final class UndoWindow {
 
     /** How long a deleted topic or consumer group can be restored. */
-    public static final Duration DELETION = Duration.ofDays(1);
+    public static final Duration UNDELETE_PERIOD = Duration.ofDays(1);
 
     /**
      * The delay before a shortened topic retention or backup window takes effect, during which an operator can still

@@ -17,11 +17,11 @@ public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes)
     /**
      * An update or deletion of one consumer metadata record.
      *
-     * @param owner the user that the record counts against. When the record table is full, a record of the user with
+     * @param owningUser the user that the record counts against. When the record table is full, a record of the user with
      *     the most records is evicted.
      * @param value the new value; 0 deletes the record regardless of its owner
      */
-    public record Change(String owner, UUID digest, long value) {}
+    public record Change(String owningUser, UUID keyDigest, long value) {}
 
     public UpdateConsumerMetadata {
         if (changes.size() > CHANGES_MAX) {
@@ -38,13 +38,13 @@ public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes)
     @Override
     public ByteBuffer encode() {
         int changesBytes = changes.stream()
-                .mapToInt(change -> CommandStringCodec.encode(change.owner).length + 16 + 8)
+                .mapToInt(change -> CommandStringCodec.encode(change.owningUser).length + 16 + 8)
                 .sum();
         ByteBuffer payload = CommandCodec.allocate(this, 2 + changesBytes).putShort((short) changes.size());
         for (Change change : changes) {
-            payload.put(CommandStringCodec.encode(change.owner))
-                    .putLong(change.digest.getMostSignificantBits())
-                    .putLong(change.digest.getLeastSignificantBits())
+            payload.put(CommandStringCodec.encode(change.owningUser))
+                    .putLong(change.keyDigest.getMostSignificantBits())
+                    .putLong(change.keyDigest.getLeastSignificantBits())
                     .putLong(change.value);
         }
         return payload.flip();

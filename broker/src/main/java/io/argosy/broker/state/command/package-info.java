@@ -16,8 +16,8 @@
  * <pre>
  * topicId              10          4
  * queueId              14          4
- * clientHashHigh       18          8  128-bit hash of the producer's client id;
- * clientHashLow        26          8  both 0: no deduplication
+ * clientHashHighBits       18          8  128-bit hash of the producer's client id;
+ * clientHashLowBits        26          8  both 0: no deduplication
  * count                34          2  messages, 1 to 65535, unsigned
  * table                36  8 * count  per message: length (4), hash of the tag or 0 (4)
  * messages                            as the clients sent them, back to back

@@ -24,7 +24,7 @@ public final class MessageFilter {
     private static final int TAG_CHARACTERS_MAX = MessageAttributeRules.BYTES_MAX;
 
     private static final String SEPARATOR = " || ";
-    private static final String LITERAL_STAR = "* ||";
+    private static final String LITERAL_STAR_TAG_EXPRESSION = "* ||";
     private static final String SQL_PREFIX = "SQL ";
 
     private final String text;
@@ -81,7 +81,8 @@ public final class MessageFilter {
             return new MessageFilter(expression, Set.copyOf(tags), Optional.empty());
         }
         String text = String.join(SEPARATOR, tags);
-        return new MessageFilter(text.equals(WILDCARD) ? LITERAL_STAR : text, Set.copyOf(tags), Optional.empty());
+        return new MessageFilter(
+                text.equals(WILDCARD) ? LITERAL_STAR_TAG_EXPRESSION : text, Set.copyOf(tags), Optional.empty());
     }
 
     /**

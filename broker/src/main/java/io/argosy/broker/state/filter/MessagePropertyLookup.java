@@ -11,12 +11,12 @@ import java.util.Optional;
 @FunctionalInterface
 public interface MessagePropertyLookup {
 
-    String TAGS = "TAGS";
+    String TAGS_PROPERTY = "TAGS";
 
     /** The property name of the message's keys, which are separated by spaces. */
-    String KEYS = "KEYS";
+    String KEYS_PROPERTY = "KEYS";
 
-    String MESSAGE_ID = "UNIQ_KEY";
+    String MESSAGE_ID_PROPERTY = "UNIQ_KEY";
 
     Optional<String> get(String name);
 
@@ -28,9 +28,9 @@ public interface MessagePropertyLookup {
                     decodeString(bytes, keyPosition, keyLength), decodeString(bytes, valuePosition, valueLength));
             return true;
         });
-        message.tag().ifPresent(tag -> properties.put(TAGS, tag));
+        message.tag().ifPresent(tag -> properties.put(TAGS_PROPERTY, tag));
         if (message.messageIdLength() > 0) {
-            properties.put(MESSAGE_ID, message.messageId());
+            properties.put(MESSAGE_ID_PROPERTY, message.messageId());
         }
         StringBuilder keys = new StringBuilder();
         message.visitKeys((bytes, position, length) -> {
@@ -38,7 +38,7 @@ public interface MessagePropertyLookup {
             return true;
         });
         if (!keys.isEmpty()) {
-            properties.put(KEYS, keys.toString());
+            properties.put(KEYS_PROPERTY, keys.toString());
         }
         return name -> Optional.ofNullable(properties.get(name));
     }

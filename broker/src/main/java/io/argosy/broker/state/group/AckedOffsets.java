@@ -14,16 +14,16 @@ public final class AckedOffsets {
 
     public static final int OFFSETS_PER_CHUNK = OffsetSet.OFFSETS_PER_CHUNK;
 
-    private final OffsetSet aboveBase;
+    private final OffsetSet ackedAboveBaseOffset;
     private long baseOffset;
 
     AckedOffsets(long baseOffset) {
-        this.aboveBase = new OffsetSet();
+        this.ackedAboveBaseOffset = new OffsetSet();
         this.baseOffset = baseOffset;
     }
 
     AckedOffsets(AckedOffsets source) {
-        aboveBase = new OffsetSet(source.aboveBase);
+        ackedAboveBaseOffset = new OffsetSet(source.ackedAboveBaseOffset);
         baseOffset = source.baseOffset;
     }
 
@@ -33,17 +33,17 @@ public final class AckedOffsets {
 
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
     long memoryBytes() {
-        return aboveBase.memoryBytes();
+        return ackedAboveBaseOffset.memoryBytes();
     }
 
     boolean contains(long offset) {
-        return offset < baseOffset || aboveBase.contains(offset);
+        return offset < baseOffset || ackedAboveBaseOffset.contains(offset);
     }
 
     /** Acknowledges [first, end). If the range includes the base offset, that offset advances to the next gap. */
     void add(long first, long end) {
         if (first > baseOffset) {
-            aboveBase.add(first, end);
+            ackedAboveBaseOffset.add(first, end);
         } else {
             advanceBaseOffset(end);
         }
@@ -52,39 +52,41 @@ public final class AckedOffsets {
     /** Marks all offsets below the given one as acknowledged. */
     void advanceBaseOffset(long offset) {
         if (offset > baseOffset) {
-            baseOffset = aboveBase.nextMissing(offset);
-            aboveBase.removeBelow(baseOffset);
+            baseOffset = ackedAboveBaseOffset.nextMissing(offset);
+            ackedAboveBaseOffset.removeBelow(baseOffset);
         }
     }
 
     /** Returns the lowest unacknowledged offset at or above the given one. */
     long nextUnacked(long from) {
-        return aboveBase.nextMissing(Math.max(from, baseOffset));
+        return ackedAboveBaseOffset.nextMissing(Math.max(from, baseOffset));
     }
 
     /** Returns the lowest acknowledged offset that is at least {@code from} and above the base offset. */
     OptionalLong nextAcked(long from) {
-        return aboveBase.next(from);
+        return ackedAboveBaseOffset.next(from);
     }
 
     /** Counts the acknowledged offsets in [first, end), which must not start below the base offset. */
     long count(long first, long end) {
         // A range without an upper bound is common and may span a large bitmap. It is cheaper to count the few offsets
         // before the range and subtract them from the total.
-        return end == Long.MAX_VALUE ? aboveBase.size() - aboveBase.count(0, first) : aboveBase.count(first, end);
+        return end == Long.MAX_VALUE
+                ? ackedAboveBaseOffset.size() - ackedAboveBaseOffset.count(0, first)
+                : ackedAboveBaseOffset.count(first, end);
     }
 
     /** Returns one fixed-size chunk of the bitmap of acknowledged offsets; empty if no bit is set. */
-    Optional<long[]> chunk(long number) {
-        return aboveBase.chunk(number);
+    Optional<long[]> bitmapChunk(long number) {
+        return ackedAboveBaseOffset.bitmapChunk(number);
     }
 
-    Set<Long> chunkNumbers() {
-        return aboveBase.chunkNumbers();
+    Set<Long> bitmapChunkNumbers() {
+        return ackedAboveBaseOffset.bitmapChunkNumbers();
     }
 
-    /** Restores one persisted chunk of the bitmap of acknowledged offsets, in the form that {@link #chunk} returned. */
-    void restoreChunk(long number, long[] words) {
-        aboveBase.restoreChunk(number, words);
+    /** Restores one persisted chunk of the bitmap of acknowledged offsets, in the form that {@link #bitmapChunk} returned. */
+    void restoreBitmapChunk(long number, long[] words) {
+        ackedAboveBaseOffset.restoreBitmapChunk(number, words);
     }
 }

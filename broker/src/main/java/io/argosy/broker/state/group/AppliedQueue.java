@@ -29,7 +29,7 @@ final class AppliedQueue {
         this.key = key;
         this.progress = progress;
         progress.leases().keySet().forEach(offset -> storedLeaseBlocks.add(leaseBlockOf(offset)));
-        progress.acked().chunkNumbers().forEach(storedAckChunks::add);
+        progress.acked().bitmapChunkNumbers().forEach(storedAckChunks::add);
     }
 
     void apply(ProgressChange change) {
@@ -76,7 +76,7 @@ final class AppliedQueue {
         dirtyAckChunks.addAll(storedAckChunks.headSet(baseChunk, true));
         dirtyLeaseBlocks.addAll(storedLeaseBlocks.headSet(base / OFFSETS_PER_LEASE_BLOCK, true));
         for (long number : dirtyAckChunks) {
-            Optional<long[]> words = progress.acked().chunk(number);
+            Optional<long[]> words = progress.acked().bitmapChunk(number);
             if (words.isPresent()) {
                 ConsumerProgressStore.putAckChunk(batch, key, number, words.get());
                 storedAckChunks.add(number);

@@ -64,12 +64,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final IntPredicate topicVisible;
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
-    private final BooleanSupplier ackTimeoutsOn;
+    private final BooleanSupplier ackTimeoutsEnabled;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
     /** The lowest nonce that a new consumer group accepts. Lower ones may be from a deleted group of that name. */
-    private long minValidNonce;
+    private long minValidReceiptNonce;
 
     // The number of changes to consumer group settings since this process started. The count differs between replicas,
     // so the result of applying a log entry must not depend on it.
@@ -80,10 +80,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
     private final Set<AppliedQueue> dirtyQueues = new LinkedHashSet<>();
     private final Set<Group> dirtyGroups = new LinkedHashSet<>();
-    private final Set<Group> dirtyFilters = new LinkedHashSet<>();
+    private final Set<Group> groupsWithDirtyFilters = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
     /** The rows of purged or moved consumer groups, which the next write deletes. */
-    private final List<StoredGroup> rowsToDelete = new ArrayList<>();
+    private final List<StoredGroup> groupRowsToDelete = new ArrayList<>();
 
     private final List<Integer> purgedGroupIds = new ArrayList<>();
     private final Set<RemovedTopic> removedTopics = new LinkedHashSet<>();
@@ -99,7 +99,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * @param topicVisible whether a topic id exists and is not soft-deleted; only such topics report lag and failing
      *     messages
      * @param offsetRanges the first and end offsets of each queue, used to report lag to operators
-     * @param ackTimeoutsOn whether the acknowledgement timeout feature is enabled, as of the log entry being applied
+     * @param ackTimeoutsEnabled whether the acknowledgement timeout feature is enabled, as of the log entry being applied
      */
     public ConsumerGroupTable(
             StateStore store,
@@ -107,8 +107,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             IntPredicate topicVisible,
             QueueOffsetRanges offsetRanges,
             DeletionCounts deletionCounts,
-            BooleanSupplier ackTimeoutsOn) {
-        this.ackTimeoutsOn = ackTimeoutsOn;
+            BooleanSupplier ackTimeoutsEnabled) {
+        this.ackTimeoutsEnabled = ackTimeoutsEnabled;
         this.topicExists = topicExists;
         this.topicVisible = topicVisible;
         this.offsetRanges = offsetRanges;
@@ -122,10 +122,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         lastGroupId = 0;
         dirtyQueues.clear();
         dirtyGroups.clear();
-        dirtyFilters.clear();
+        groupsWithDirtyFilters.clear();
         deletedTopics.clear();
         softDeletedGroups.clear();
-        rowsToDelete.clear();
+        groupRowsToDelete.clear();
         purgedGroupIds.clear();
         removedTopics.clear();
         firstAckTimeoutGroupIdDirty = false;
@@ -137,7 +137,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private void load(StateStore store) {
         ConsumerProgressStore.GroupCounters counters = ConsumerProgressStore.loadCounters(store);
         lastGroupId = counters.lastGroupId();
-        minValidNonce = counters.minValidNonce();
+        minValidReceiptNonce = counters.minValidReceiptNonce();
         firstGroupIdWithAckTimeout = ConsumerProgressStore.loadFirstAckTimeoutGroupId(store);
         for (StoredGroup stored : ConsumerProgressStore.loadGroups(store)) {
             Group group = new Group(stored);
@@ -150,14 +150,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             ConsumerProgressStore.loadProgress(
                     store,
                     stored.groupId(),
-                    (queue, progress) -> group.topics
+                    (queue, progress) -> group.queuesByTopicId
                             .computeIfAbsent(queue.topicId(), topic -> new TreeMap<>())
                             .put(queue.queueId(), new AppliedQueue(queue, progress)),
                     group.filters::put);
         }
         deletionCounts.load(store);
-        groups.forEach(
-                (name, group) -> group.topics.keySet().forEach(id -> deletionCounts.loadConsumerGroup(name, id)));
+        groups.forEach((name, group) ->
+                group.queuesByTopicId.keySet().forEach(id -> deletionCounts.loadConsumerGroup(name, id)));
         if (!deletionCounts.isReplicated()) {
             restartDeletionCounts();
         }
@@ -169,7 +169,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     public synchronized void restartDeletionCounts() {
         deletionCounts.clearCounts();
-        stored().forEach(group -> group.topics.forEach(
+        stored().forEach(group -> group.queuesByTopicId.forEach(
                 (topicId, queues) -> deletionCounts.startCounting(group.stored.groupId(), topicId, queues.keySet())));
     }
 
@@ -216,7 +216,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                         .mergedWith(requested)
                         .withChangeTime(SettingsTimestamp.afterOperatorChange(
                                 old.settings().changedMillis(), requested.changedMillis(), entryTimeMillis));
-        group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.minValidNonce(), settings);
+        group.stored =
+                new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.minValidReceiptNonce(), settings);
         group.createdBySettingsSync = command.copiedFromOtherBrokerGroup() && (isNew || group.createdBySettingsSync);
         settingsChangeCount++;
         dirtyGroups.add(group);
@@ -234,7 +235,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized boolean shouldSyncSettings(String name, ConsumerGroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
                 ? theirs.isNewerThan(settings(name))
-                : theirs.hasEffect(nowMillis)
+                : theirs.differsFromDefaults(nowMillis)
                         && theirs.changedMillis() > tombstoneMillisByGroup.getOrDefault(name, -1L);
     }
 
@@ -269,9 +270,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized List<Subscriber> subscribers(int topicId) {
         List<Subscriber> readers = new ArrayList<>();
         groups.forEach((name, group) -> {
-            Map<Integer, AppliedQueue> queues = group.topics.getOrDefault(topicId, Map.of());
+            Map<Integer, AppliedQueue> queues = group.queuesByTopicId.getOrDefault(topicId, Map.of());
             if (!queues.isEmpty()) {
-                boolean pulls = queues.values().stream().noneMatch(queue -> queue.progress.opened());
+                boolean pulls = queues.values().stream().noneMatch(queue -> queue.progress.hasStartOffset());
                 readers.add(new Subscriber(name, pulls, retainedFilters(name, topicId)));
             }
         });
@@ -279,15 +280,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** Returns the sorted IDs of the topics in which the consumer group acknowledges individual messages. */
-    public synchronized List<Integer> ackModeTopicIds(String name) {
-        return topicsOf(name).entrySet().stream()
-                .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
+    public synchronized List<Integer> topicIdsWithPerMessageAcks(String name) {
+        return queuesByTopicOf(name).entrySet().stream()
+                .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.hasStartOffset()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     public synchronized boolean hasProgress(String name, int topicId) {
-        return topicsOf(name).containsKey(topicId);
+        return queuesByTopicOf(name).containsKey(topicId);
     }
 
     private synchronized void storeFilters(StoreConsumerFilters command) {
@@ -296,8 +297,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             List<RetainedFilter> changed = RetainedFilterMerger.merge(
                     group.filters.getOrDefault(command.topicId(), List.of()), command.filters());
             group.filters.put(command.topicId(), changed);
-            group.dirtyFilters.add(command.topicId());
-            dirtyFilters.add(group);
+            group.topicIdsWithDirtyFilters.add(command.topicId());
+            groupsWithDirtyFilters.add(group);
         }
     }
 
@@ -316,7 +317,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns whether the broker group's feature level is high enough to support acknowledgement timeouts. */
     public boolean hasAckTimeouts() {
-        return ackTimeoutsOn.getAsBoolean();
+        return ackTimeoutsEnabled.getAsBoolean();
     }
 
     /**
@@ -327,7 +328,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized Duration ackTimeout(String name, boolean fifo) {
         Group group = groups.get(name);
         boolean predatesFeature = group == null
-                ? !ackTimeoutsOn.getAsBoolean()
+                ? !ackTimeoutsEnabled.getAsBoolean()
                 : firstGroupIdWithAckTimeout == 0 || group.stored.groupId() < firstGroupIdWithAckTimeout;
         Duration fallback = fifo || predatesFeature
                 ? ConsumerGroupSettings.ACK_TIMEOUT_MAX
@@ -344,7 +345,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     public synchronized boolean ackLeasedMessage(LeasedMessage settled) {
         Group group = groups.get(settled.group());
-        Optional<AppliedQueue> queue = leasedQueue(settled);
+        Optional<AppliedQueue> queue = findQueueHoldingLease(settled);
         if (group != null && queue.isPresent()) {
             queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));
             group.progressChangeCount++;
@@ -355,14 +356,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns whether {@link #ackLeasedMessage} would succeed. */
     public synchronized boolean hasLease(LeasedMessage settled) {
-        return leasedQueue(settled).isPresent();
+        return findQueueHoldingLease(settled).isPresent();
     }
 
-    private Optional<AppliedQueue> leasedQueue(LeasedMessage settled) {
-        return find(new GroupQueueKey(settled.group(), settled.topicId(), settled.queueId()))
+    private Optional<AppliedQueue> findQueueHoldingLease(LeasedMessage settled) {
+        return findQueue(new GroupQueueKey(settled.group(), settled.topicId(), settled.queueId()))
                 .filter(queue -> queue.progress
                         .lease(settled.offset())
-                        .filter(lease -> lease.nonce() == settled.nonce())
+                        .filter(lease -> lease.receiptNonce() == settled.nonce())
                         .isPresent());
     }
 
@@ -371,8 +372,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (group == null) {
             return;
         }
-        minValidNonce = Math.max(minValidNonce, command.minValidNonce());
-        group.topics.keySet().forEach(topicId -> deletionCounts.removeConsumerGroup(command.name(), topicId));
+        minValidReceiptNonce = Math.max(minValidReceiptNonce, command.minValidReceiptNonce());
+        group.queuesByTopicId.keySet().forEach(topicId -> deletionCounts.removeConsumerGroup(command.name(), topicId));
         if (command.restorableUntilMillis() == 0) {
             purge(group);
         } else {
@@ -393,17 +394,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private void purge(Group group) {
         softDeletedGroups.remove(group.stored.groupId());
-        group.topics.values().forEach(queues -> dirtyQueues.removeAll(queues.values()));
-        group.topics.keySet().forEach(topicId -> deletionCounts.remove(group.stored.groupId(), topicId));
+        group.queuesByTopicId.values().forEach(queues -> dirtyQueues.removeAll(queues.values()));
+        group.queuesByTopicId.keySet().forEach(topicId -> deletionCounts.remove(group.stored.groupId(), topicId));
         dirtyGroups.remove(group);
-        dirtyFilters.remove(group);
-        rowsToDelete.add(group.stored);
+        groupsWithDirtyFilters.remove(group);
+        groupRowsToDelete.add(group.stored);
         purgedGroupIds.add(group.stored.groupId());
     }
 
     /** Moves the row of a soft-deleted or restored consumer group. Its progress rows, keyed by ID, stay in place. */
     private void moveGroupRow(Group group, StoredGroup to) {
-        rowsToDelete.add(group.stored);
+        groupRowsToDelete.add(group.stored);
         group.stored = to;
         dirtyGroups.add(group);
     }
@@ -428,7 +429,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         softDeletedGroups.remove(old.groupId());
         ConsumerGroupSettings settings = old.settings();
         if (command.action() == UndoWindow.Action.REPLACE) {
-            settings = settings.withChangeTime(SettingsTimestamp.ofReplacement(
+            settings = settings.withChangeTime(SettingsTimestamp.changeMillisOfReplacement(
                     settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
             delete(new DeleteConsumerGroup(
                     command.timestampMillis(),
@@ -441,7 +442,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 new StoredGroup(
                         command.name(), old.groupId(), old.createdMillis(), command.settingsMillisOrNonce(), settings));
         groups.put(command.name(), group);
-        group.topics.keySet().forEach(topicId -> deletionCounts.addConsumerGroup(command.name(), topicId));
+        group.queuesByTopicId.keySet().forEach(topicId -> deletionCounts.addConsumerGroup(command.name(), topicId));
         group.progressChangeCount++;
         settingsChangeCount++;
         return Result.DONE;
@@ -455,13 +456,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public record DeletedGroup(String name, int groupId, long restorableUntilMillis, List<Integer> topicIds) {}
 
     /** Returns the soft-deleted consumer groups, sorted by id. */
-    public synchronized List<DeletedGroup> deleted() {
+    public synchronized List<DeletedGroup> deletedGroups() {
         return softDeletedGroups.values().stream()
                 .map(group -> new DeletedGroup(
                         group.stored.name(),
                         group.stored.groupId(),
                         group.stored.restorableUntilMillis(),
-                        List.copyOf(group.topics.keySet())))
+                        List.copyOf(group.queuesByTopicId.keySet())))
                 .toList();
     }
 
@@ -474,23 +475,23 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** Returns a consumer group's queues by topic ID and queue ID; empty if the group does not exist. */
-    private Map<Integer, Map<Integer, AppliedQueue>> topicsOf(String name) {
-        return findGroup(name).map(group -> group.topics).orElse(Map.of());
+    private Map<Integer, Map<Integer, AppliedQueue>> queuesByTopicOf(String name) {
+        return findGroup(name).map(group -> group.queuesByTopicId).orElse(Map.of());
     }
 
     private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
-        return topicsOf(name).getOrDefault(topicId, Map.of());
+        return queuesByTopicOf(name).getOrDefault(topicId, Map.of());
     }
 
     private Stream<AppliedQueue> queuesOf(String name) {
-        return topicsOf(name).values().stream().flatMap(queues -> queues.values().stream());
+        return queuesByTopicOf(name).values().stream().flatMap(queues -> queues.values().stream());
     }
 
     private static GroupQueueKey keyOf(String name, AppliedQueue queue) {
         return new GroupQueueKey(name, queue.key.topicId(), queue.key.queueId());
     }
 
-    private Optional<AppliedQueue> find(GroupQueueKey ref) {
+    private Optional<AppliedQueue> findQueue(GroupQueueKey ref) {
         return Optional.ofNullable(queuesOf(ref.group(), ref.topicId()).get(ref.queueId()));
     }
 
@@ -504,10 +505,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private void deleteTopicProgress(Group group, int topicId) {
-        Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> dirtyQueues.removeAll(queues.values()));
+        Optional.ofNullable(group.queuesByTopicId.remove(topicId))
+                .ifPresent(queues -> dirtyQueues.removeAll(queues.values()));
         deletionCounts.remove(group.stored.groupId(), topicId);
         group.filters.remove(topicId);
-        group.dirtyFilters.remove(topicId);
+        group.topicIdsWithDirtyFilters.remove(topicId);
     }
 
     synchronized void apply(UpdateConsumerProgress command, long entryTimeMillis) {
@@ -531,7 +533,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             throw new IllegalStateException("change for a group that its command does not name: " + ref);
         }
         int groupId = group.stored.groupId();
-        Map<Integer, AppliedQueue> queues = group.topics.computeIfAbsent(ref.topicId(), topic -> new TreeMap<>());
+        Map<Integer, AppliedQueue> queues =
+                group.queuesByTopicId.computeIfAbsent(ref.topicId(), topic -> new TreeMap<>());
         if (queues.isEmpty()) {
             deletionCounts.addConsumerGroup(ref.group(), ref.topicId());
             deletionCounts.startCounting(groupId, ref.topicId(), Set.of());
@@ -541,7 +544,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             queue = new AppliedQueue(new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress());
             queues.put(ref.queueId(), queue);
             queue.apply(change);
-            deletionCounts.onQueueStarted(queue.key, queue.progress.firstUnread());
+            deletionCounts.onStartOffsetSet(queue.key, queue.progress.firstUnreadOffset());
         } else {
             deletionCounts.beforeProgressChange(queue.key, queue.progress, change);
             queue.apply(change);
@@ -553,14 +556,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     @Override
     public synchronized void writeChanges(StateStore.Batch batch) {
         // Delete first, because a new consumer group may already reuse the name of a deleted one.
-        rowsToDelete.forEach(group -> ConsumerProgressStore.deleteGroupRow(batch, group));
+        groupRowsToDelete.forEach(group -> ConsumerProgressStore.deleteGroupRow(batch, group));
         purgedGroupIds.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
-        if (!rowsToDelete.isEmpty() || countersDirty) {
+        if (!groupRowsToDelete.isEmpty() || countersDirty) {
             countersDirty = false;
             ConsumerProgressStore.putCounters(
-                    batch, new ConsumerProgressStore.GroupCounters(lastGroupId, minValidNonce));
+                    batch, new ConsumerProgressStore.GroupCounters(lastGroupId, minValidReceiptNonce));
         }
-        rowsToDelete.clear();
+        groupRowsToDelete.clear();
         purgedGroupIds.clear();
         dirtyGroups.forEach(group -> ConsumerProgressStore.putGroup(batch, group.stored));
         if (firstAckTimeoutGroupIdDirty) {
@@ -574,8 +577,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         removedTopics.clear();
         dirtyQueues.forEach(queue -> queue.persist(batch));
         deletionCounts.writeTo(batch);
-        dirtyFilters.forEach(group -> group.persistFilters(batch));
-        dirtyFilters.clear();
+        groupsWithDirtyFilters.forEach(group -> group.persistFilters(batch));
+        groupsWithDirtyFilters.clear();
         dirtyGroups.clear();
         dirtyQueues.clear();
         deletedTopics.clear();
@@ -608,7 +611,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * delivery attempt. Applier thread only.
      */
     public synchronized void invalidateReceiptHandles(long belowNonce, long entryTimeMillis) {
-        minValidNonce = Math.max(minValidNonce, belowNonce);
+        minValidReceiptNonce = Math.max(minValidReceiptNonce, belowNonce);
         countersDirty = true;
         stored().forEach(group -> {
             StoredGroup old = group.stored;
@@ -616,12 +619,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     old.name(),
                     old.groupId(),
                     old.createdMillis(),
-                    minValidNonce,
+                    minValidReceiptNonce,
                     old.settings(),
                     old.restorableUntilMillis());
             dirtyGroups.add(group);
             Predicate<Lease> inFlight = lease -> !lease.clientId().isEmpty();
-            for (Map<Integer, AppliedQueue> queues : group.topics.values()) {
+            for (Map<Integer, AppliedQueue> queues : group.queuesByTopicId.values()) {
                 queues.values().forEach(queue -> releaseLeases(queue, entryTimeMillis, inFlight));
             }
         });
@@ -631,20 +634,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Marks all stored filters as used now. After a restore to an earlier day, they would otherwise expire at once, and
      * the first consumer to reconnect would cause the messages of the others to be skipped. Applier thread only.
      */
-    public synchronized void renewFilters(long entryTimeMillis) {
+    public synchronized void markAllFiltersUsed(long entryTimeMillis) {
         stored().forEach(group -> {
             group.filters.replaceAll((topicId, filters) -> filters.stream()
                     .map(filter -> new RetainedFilter(filter.sql(), filter.expression(), entryTimeMillis))
                     .toList());
-            group.dirtyFilters.addAll(group.filters.keySet());
-            dirtyFilters.add(group);
+            group.topicIdsWithDirtyFilters.addAll(group.filters.keySet());
+            groupsWithDirtyFilters.add(group);
         });
     }
 
     private void releaseLeases(AppliedQueue queue, long atMillis, Predicate<Lease> selected) {
         new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
             if (selected.test(lease)) {
-                Lease ended = lease.isStale() ? lease.withVisibleAt(atMillis) : lease.asReleased(false, atMillis);
+                Lease ended =
+                        lease.isStaleAfterSeek() ? lease.withVisibleAt(atMillis) : lease.asReleased(false, atMillis);
                 queue.apply(new ProgressChange.Leased(offset, 1, ended));
                 dirtyQueues.add(queue);
             }
@@ -653,7 +657,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns the lowest valid receipt handle nonce. Lower ones belong to a deleted group of the same name. */
     public synchronized long minValidHandleNonce(String group) {
-        return findGroup(group).map(known -> known.stored.minValidNonce()).orElse(minValidNonce);
+        return findGroup(group)
+                .map(known -> known.stored.minValidReceiptNonce())
+                .orElse(minValidReceiptNonce);
     }
 
     /** Returns a counter that increases with each change of the consumer group's progress; 0 if it does not exist. */
@@ -689,11 +695,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     public synchronized Optional<QueueProgress> copyProgress(GroupQueueKey queue) {
-        return find(queue).map(applied -> new QueueProgress(applied.progress));
+        return findQueue(queue).map(applied -> new QueueProgress(applied.progress));
     }
 
     public synchronized OptionalLong pullOffset(GroupQueueKey queue) {
-        return find(queue).map(applied -> applied.progress.pullOffset()).orElse(OptionalLong.empty());
+        return findQueue(queue).map(applied -> applied.progress.pullOffset()).orElse(OptionalLong.empty());
     }
 
     @Override
@@ -729,7 +735,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .mapToObj(queueId -> offsetRanges.minOffset(topicId, queueId))
                 .toList();
         synchronized (this) {
-            return deletionCounts.ofTopic(topicId, minOffsets);
+            return deletionCounts.deletedCountOfTopic(topicId, minOffsets);
         }
     }
 
@@ -748,7 +754,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private synchronized Map<GroupQueueKey, Long> firstUnreadOffsetsByQueue(String name) {
         Map<GroupQueueKey, Long> unread = new HashMap<>();
-        queuesOf(name).forEach(queue -> unread.put(keyOf(name, queue), queue.progress.firstUnread()));
+        queuesOf(name).forEach(queue -> unread.put(keyOf(name, queue), queue.progress.firstUnreadOffset()));
         return unread;
     }
 
@@ -760,8 +766,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         List<QueueView> queues = new ArrayList<>();
         Map<String, Long> clients = new HashMap<>();
         readable.forEach((ref, range) -> {
-            if (group.topics.containsKey(ref.topicId())) {
-                QueueProgress progress = find(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
+            if (group.queuesByTopicId.containsKey(ref.topicId())) {
+                QueueProgress progress =
+                        findQueue(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
                 progress.leases().values().forEach(lease -> clients.merge(lease.clientId(), 1L, Long::sum));
                 queues.add(
                         view(new StoredQueue(group.stored.groupId(), ref.topicId(), ref.queueId()), progress, range));
@@ -771,7 +778,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private QueueView view(StoredQueue queue, QueueProgress progress, Range readable) {
-        long base = progress.firstUnread();
+        long base = progress.firstUnreadOffset();
         long next = Math.max(base, readable.first);
         return new QueueView(
                 queue.topicId(),
@@ -781,7 +788,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 progress.leases().size(),
                 Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
                 progress.pullOffset(),
-                deletionCounts.of(queue, progress, readable.first),
+                deletionCounts.deletedUnreadCount(queue, progress, readable.first),
                 readable.end);
     }
 
@@ -816,7 +823,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** Returns up to {@code max} negatively acknowledged messages of the matching topics. */
     public synchronized List<NackedMessage> nackedMessages(String name, IntPredicate ofTopic, int max) {
         List<NackedMessage> rejected = new ArrayList<>();
-        topicsOf(name).entrySet().stream()
+        queuesByTopicOf(name).entrySet().stream()
                 .filter(topic -> topicVisible.test(topic.getKey()) && ofTopic.test(topic.getKey()))
                 .flatMap(topic -> topic.getValue().values().stream())
                 .forEach(queue -> queue.progress.leases().values().stream()
@@ -833,17 +840,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .consumerGroupsOf(topicId)
                 .forEach(name -> queuesOf(name, topicId)
                         .forEach((queueId, queue) ->
-                                unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread()))));
+                                unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset()))));
         return unread;
     }
 
     /** Returns a consumer group's first unread offset in each queue in which it has progress, by topic ID. */
     public synchronized Map<Integer, List<FirstUnreadOffset>> unreadByTopic(String name) {
         Map<Integer, List<FirstUnreadOffset>> byTopic = new HashMap<>();
-        topicsOf(name).forEach((topicId, queues) -> {
+        queuesByTopicOf(name).forEach((topicId, queues) -> {
             List<FirstUnreadOffset> unread = new ArrayList<>(queues.size());
-            queues.forEach(
-                    (queueId, queue) -> unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread())));
+            queues.forEach((queueId, queue) ->
+                    unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnreadOffset())));
             byTopic.put(topicId, unread);
         });
         return byTopic;
@@ -851,10 +858,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private void create(String name, long createdMillis) {
         Group group = new Group(
-                new StoredGroup(name, ++lastGroupId, createdMillis, minValidNonce, ConsumerGroupSettings.NONE));
+                new StoredGroup(name, ++lastGroupId, createdMillis, minValidReceiptNonce, ConsumerGroupSettings.NONE));
         groups.put(name, group);
         dirtyGroups.add(group);
-        if (firstGroupIdWithAckTimeout == 0 && ackTimeoutsOn.getAsBoolean()) {
+        if (firstGroupIdWithAckTimeout == 0 && ackTimeoutsEnabled.getAsBoolean()) {
             firstGroupIdWithAckTimeout = lastGroupId;
             firstAckTimeoutGroupIdDirty = true;
         }
@@ -868,26 +875,26 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         /** Whether this consumer group was created only by copying its settings from other brokers. Not persisted. */
         boolean createdBySettingsSync;
 
-        final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
+        final Map<Integer, Map<Integer, AppliedQueue>> queuesByTopicId = new TreeMap<>();
 
         /** The consumer group's message filters, which stay in effect while its consumers are offline, by topic id. */
         final Map<Integer, List<RetainedFilter>> filters = new TreeMap<>();
         /** The topics whose changed filters are not yet written to the store. */
-        final Set<Integer> dirtyFilters = new TreeSet<>();
+        final Set<Integer> topicIdsWithDirtyFilters = new TreeSet<>();
 
         Group(StoredGroup stored) {
             this.stored = stored;
         }
 
         void persistFilters(StateStore.Batch batch) {
-            for (int topicId : dirtyFilters) {
+            for (int topicId : topicIdsWithDirtyFilters) {
                 List<RetainedFilter> kept = filters.getOrDefault(topicId, List.of());
                 ConsumerProgressStore.putFilters(batch, stored.groupId(), topicId, kept);
                 if (kept.isEmpty()) {
                     filters.remove(topicId);
                 }
             }
-            dirtyFilters.clear();
+            topicIdsWithDirtyFilters.clear();
         }
     }
 }

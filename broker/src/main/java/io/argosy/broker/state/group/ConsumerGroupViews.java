@@ -53,7 +53,7 @@ public interface ConsumerGroupViews {
      * A snapshot of a consumer group's progress in one queue.
      *
      * @param baseOffset the lowest offset that is neither acknowledged nor skipped; later offsets may already be acknowledged
-     * @param ackedAboveBase the number of acknowledged offsets above {@code baseOffset}
+     * @param ackedCountAboveBaseOffset the number of acknowledged offsets above {@code baseOffset}
      * @param inFlight the number of messages delivered at least once and not acknowledged
      * @param lag the number of retained messages that the group has not acknowledged
      * @param pullOffset the offset committed by a pull consumer
@@ -64,7 +64,7 @@ public interface ConsumerGroupViews {
             int topicId,
             int queueId,
             long baseOffset,
-            long ackedAboveBase,
+            long ackedCountAboveBaseOffset,
             long inFlight,
             long lag,
             OptionalLong pullOffset,

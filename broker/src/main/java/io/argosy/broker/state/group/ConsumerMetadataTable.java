@@ -88,7 +88,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
         long order = entry.index() * UpdateConsumerMetadata.CHANGES_MAX;
         for (UpdateConsumerMetadata.Change change :
                 UpdateConsumerMetadata.decode(payload).changes()) {
-            delete(change.digest());
+            delete(change.keyDigest());
             if (change.value() != 0) {
                 add(change);
                 ByteBuffer value =
@@ -106,10 +106,10 @@ public final class ConsumerMetadataTable implements CommandApplier {
     }
 
     private void add(UpdateConsumerMetadata.Change record) {
-        recordsByDigest.put(record.digest(), record);
+        recordsByDigest.put(record.keyDigest(), record);
         digestsByOwner
-                .computeIfAbsent(record.owner(), first -> new LinkedHashSet<>())
-                .add(record.digest());
+                .computeIfAbsent(record.owningUser(), first -> new LinkedHashSet<>())
+                .add(record.keyDigest());
     }
 
     private void delete(UUID digest) {
@@ -117,10 +117,10 @@ public final class ConsumerMetadataTable implements CommandApplier {
         if (record == null) {
             return;
         }
-        Set<UUID> owned = requireNonNull(digestsByOwner.get(record.owner()));
+        Set<UUID> owned = requireNonNull(digestsByOwner.get(record.owningUser()));
         owned.remove(digest);
         if (owned.isEmpty()) {
-            digestsByOwner.remove(record.owner());
+            digestsByOwner.remove(record.owningUser());
         }
         pendingWrites.delete(key(record));
     }
@@ -131,11 +131,11 @@ public final class ConsumerMetadataTable implements CommandApplier {
     }
 
     private static byte[] key(UpdateConsumerMetadata.Change change) {
-        byte[] owner = change.owner().getBytes(StandardCharsets.UTF_8);
+        byte[] owner = change.owningUser().getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(KEY_PREFIX.length + 16 + owner.length)
                 .put(KEY_PREFIX)
-                .putLong(change.digest().getMostSignificantBits())
-                .putLong(change.digest().getLeastSignificantBits())
+                .putLong(change.keyDigest().getMostSignificantBits())
+                .putLong(change.keyDigest().getLeastSignificantBits())
                 .put(owner)
                 .array();
     }

@@ -50,16 +50,16 @@ final class ConsumerProgressStore {
     private static final byte VERSION_WITH_ATTRIBUTES = 2;
     private static final byte VERSION_WITH_OFFSET_RESET = 2;
     private static final byte VERSION_WITH_FAILURES = 2;
-    private static final byte MIN_NONCE_TAG = 1;
+    private static final byte MIN_RECEIPT_NONCE_TAG = 1;
     private static final byte DELETED_TAG = 9;
     private static final byte[] COUNTERS_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] FIRST_ACK_TIMEOUT_GROUP_ID_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
-    private static final byte HEADER_ROW = 0;
+    private static final byte HEADER_ROW_TYPE = 0;
     private static final byte ACK_CHUNK_ROW = 1;
-    private static final byte LEASES_ROW = 2;
-    private static final byte FILTERS_ROW = 3;
+    private static final byte LEASES_ROW_TYPE = 2;
+    private static final byte FILTERS_ROW_TYPE = 3;
     private static final int NO_QUEUE = -1;
-    private static final int HEAD_KEY_BYTES = 13;
+    private static final int HEADER_ROW_KEY_BYTES = 13;
     private static final long NO_PULL_OFFSET = -1;
 
     private ConsumerProgressStore() {}
@@ -67,7 +67,7 @@ final class ConsumerProgressStore {
     /**
      * The stored row of a consumer group.
      *
-     * @param minValidNonce the lowest nonce (delivery number) of a valid receipt handle. Lower nonces belong to a deleted
+     * @param minValidReceiptNonce the lowest nonce (delivery number) of a valid receipt handle. Lower nonces belong to a deleted
      *     consumer group of the same name. 0 if there was none
      * @param restorableUntilMillis the restore deadline if the consumer group is soft-deleted; otherwise 0
      */
@@ -75,7 +75,7 @@ final class ConsumerProgressStore {
             String name,
             int groupId,
             long createdMillis,
-            long minValidNonce,
+            long minValidReceiptNonce,
             ConsumerGroupSettings settings,
             long restorableUntilMillis) {
 
@@ -85,12 +85,12 @@ final class ConsumerProgressStore {
         }
 
         StoredGroup asSoftDeletedUntil(long millis) {
-            return new StoredGroup(name, groupId, createdMillis, minValidNonce, settings, millis);
+            return new StoredGroup(name, groupId, createdMillis, minValidReceiptNonce, settings, millis);
         }
     }
 
     /** The counters that outlive deleted consumer groups, so that group ids and receipt handles are never reused. */
-    record GroupCounters(int lastGroupId, long minValidNonce) {
+    record GroupCounters(int lastGroupId, long minValidReceiptNonce) {
         static final GroupCounters NONE = new GroupCounters(0, 0);
     }
 
@@ -104,7 +104,7 @@ final class ConsumerProgressStore {
     static void putCounters(StateStore.Batch batch, GroupCounters counters) {
         byte[] counterBytes = ByteBuffer.allocate(12)
                 .putInt(counters.lastGroupId())
-                .putLong(counters.minValidNonce())
+                .putLong(counters.minValidReceiptNonce())
                 .array();
         batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
@@ -141,12 +141,12 @@ final class ConsumerProgressStore {
     static void putGroup(StateStore.Batch batch, StoredGroup group) {
         boolean deleted = group.restorableUntilMillis() != 0;
         byte[] name = group.name().getBytes(StandardCharsets.UTF_8);
-        int count = (group.minValidNonce() == 0 ? 0 : 1)
+        int count = (group.minValidReceiptNonce() == 0 ? 0 : 1)
                 + (deleted ? 1 : 0)
                 + group.settings().attributeCount();
         byte[] settings = group.settings().encode();
         int attributesBytes =
-                1 + (group.minValidNonce() == 0 ? 0 : 11) + (deleted ? 11 + name.length : 0) + settings.length;
+                1 + (group.minValidReceiptNonce() == 0 ? 0 : 11) + (deleted ? 11 + name.length : 0) + settings.length;
         ByteBuffer value = ByteBuffer.allocate(13 + (count == 0 ? 0 : attributesBytes))
                 .put(count == 0 ? VERSION : VERSION_WITH_ATTRIBUTES)
                 .putInt(group.groupId())
@@ -154,8 +154,8 @@ final class ConsumerProgressStore {
         if (count > 0) {
             value.put((byte) count);
         }
-        if (group.minValidNonce() > 0) {
-            value.put(MIN_NONCE_TAG).putShort((short) 8).putLong(group.minValidNonce());
+        if (group.minValidReceiptNonce() > 0) {
+            value.put(MIN_RECEIPT_NONCE_TAG).putShort((short) 8).putLong(group.minValidReceiptNonce());
         }
         if (deleted) {
             value.put(DELETED_TAG)
@@ -178,7 +178,7 @@ final class ConsumerProgressStore {
             long createdMillis = fields.getLong();
             String name = new String(key, StandardCharsets.UTF_8);
             if (version == VERSION_WITH_ATTRIBUTES) {
-                groups.add(withAttributes(name, groupId, createdMillis, fields));
+                groups.add(decodeGroupAttributes(name, groupId, createdMillis, fields));
             } else {
                 requireVersion(version);
                 groups.add(new StoredGroup(name, groupId, createdMillis, 0, ConsumerGroupSettings.NONE));
@@ -188,7 +188,7 @@ final class ConsumerProgressStore {
         return groups;
     }
 
-    private static StoredGroup withAttributes(String key, int groupId, long createdMillis, ByteBuffer fields) {
+    private static StoredGroup decodeGroupAttributes(String key, int groupId, long createdMillis, ByteBuffer fields) {
         String name = key;
         long deletedUntilMillis = 0;
         long handlesFrom = 0;
@@ -196,7 +196,7 @@ final class ConsumerProgressStore {
         for (int left = fields.get(); left > 0; left--) {
             byte id = fields.get();
             int length = fields.getShort();
-            if (id == MIN_NONCE_TAG && length == 8) {
+            if (id == MIN_RECEIPT_NONCE_TAG && length == 8) {
                 handlesFrom = fields.getLong();
             } else if (id == DELETED_TAG && length >= 8) {
                 deletedUntilMillis = fields.getLong();
@@ -221,18 +221,18 @@ final class ConsumerProgressStore {
             ByteBuffer fields = ByteBuffer.wrap(key);
             StoredQueue queue = new StoredQueue(fields.getInt(), fields.getInt(), fields.getInt());
             byte part = fields.get();
-            if (part == FILTERS_ROW) {
+            if (part == FILTERS_ROW_TYPE) {
                 filters.accept(queue.topicId(), StoreConsumerFilters.decodeList(ByteBuffer.wrap(value)));
                 return true;
             }
             QueueProgress progress = loaded.computeIfAbsent(queue, absent -> new QueueProgress());
-            if (part == HEADER_ROW) {
+            if (part == HEADER_ROW_TYPE) {
                 restoreQueueHeader(progress, ByteBuffer.wrap(value));
             } else if (part == ACK_CHUNK_ROW) {
                 long[] words = new long[value.length / Long.BYTES];
                 ByteBuffer.wrap(value).asLongBuffer().get(words);
-                progress.acked().restoreChunk(fields.getLong(), words);
-            } else if (part == LEASES_ROW) {
+                progress.acked().restoreBitmapChunk(fields.getLong(), words);
+            } else if (part == LEASES_ROW_TYPE) {
                 decodeLeases(value, progress);
             } else {
                 throw new IllegalStateException("progress key with part " + part + " of " + queue);
@@ -246,16 +246,16 @@ final class ConsumerProgressStore {
     }
 
     static void putQueueHeader(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
-        boolean wasReset = progress.minValidNonce() > 0;
+        boolean wasReset = progress.minValidReceiptNonce() > 0;
         ByteBuffer value = ByteBuffer.allocate(wasReset ? 26 : 18)
                 .put(wasReset ? VERSION_WITH_OFFSET_RESET : VERSION)
-                .put((byte) (progress.opened() ? 1 : 0))
+                .put((byte) (progress.hasStartOffset() ? 1 : 0))
                 .putLong(progress.baseOffset())
                 .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
         if (wasReset) {
-            value.putLong(progress.minValidNonce());
+            value.putLong(progress.minValidReceiptNonce());
         }
-        batch.put(Family.PROGRESS, key(queue, HEADER_ROW).array(), value.array());
+        batch.put(Family.PROGRESS, key(queue, HEADER_ROW_TYPE).array(), value.array());
     }
 
     static void putAckChunk(StateStore.Batch batch, StoredQueue queue, long number, long[] words) {
@@ -273,16 +273,16 @@ final class ConsumerProgressStore {
     }
 
     static void putLeases(StateStore.Batch batch, StoredQueue queue, long block, NavigableMap<Long, Lease> leases) {
-        batch.put(Family.PROGRESS, key(queue, LEASES_ROW, block), encodeLeases(leases));
+        batch.put(Family.PROGRESS, key(queue, LEASES_ROW_TYPE, block), encodeLeases(leases));
     }
 
     static void deleteLeases(StateStore.Batch batch, StoredQueue queue, long block) {
-        batch.delete(Family.PROGRESS, key(queue, LEASES_ROW, block));
+        batch.delete(Family.PROGRESS, key(queue, LEASES_ROW_TYPE, block));
     }
 
     static void putFilters(StateStore.Batch batch, int groupId, int topicId, List<RetainedFilter> filters) {
-        byte[] key =
-                key(new StoredQueue(groupId, topicId, NO_QUEUE), FILTERS_ROW).array();
+        byte[] key = key(new StoredQueue(groupId, topicId, NO_QUEUE), FILTERS_ROW_TYPE)
+                .array();
         if (filters.isEmpty()) {
             batch.delete(Family.PROGRESS, key);
         } else {
@@ -374,9 +374,9 @@ final class ConsumerProgressStore {
         out.writeUInt32NoTag(count);
         out.writeUInt32NoTag(lease.attempt());
         out.writeUInt64NoTag(lease.visibleAtMillis());
-        out.writeFixed64NoTag(lease.nonce());
+        out.writeFixed64NoTag(lease.receiptNonce());
         out.writeUInt32NoTag(texts.getOrDefault(lease.clientId(), 0));
-        out.writeFixed64NoTag(lease.attemptKey());
+        out.writeFixed64NoTag(lease.receiveAttemptHash());
         out.writeUInt32NoTag(lease.kind().code);
         if (failures) {
             out.writeUInt32NoTag(texts.getOrDefault(lease.failure(), 0));
@@ -427,7 +427,7 @@ final class ConsumerProgressStore {
     }
 
     private static ByteBuffer key(StoredQueue queue, byte part) {
-        return ByteBuffer.allocate(HEAD_KEY_BYTES)
+        return ByteBuffer.allocate(HEADER_ROW_KEY_BYTES)
                 .putInt(queue.groupId())
                 .putInt(queue.topicId())
                 .putInt(queue.queueId())
@@ -435,7 +435,7 @@ final class ConsumerProgressStore {
     }
 
     private static byte[] key(StoredQueue queue, byte part, long number) {
-        return ByteBuffer.allocate(HEAD_KEY_BYTES + Long.BYTES)
+        return ByteBuffer.allocate(HEADER_ROW_KEY_BYTES + Long.BYTES)
                 .put(key(queue, part).flip())
                 .putLong(number)
                 .array();

@@ -17,11 +17,11 @@ import java.nio.ByteBuffer;
  *
  * @param restorableUntilMillis the deadline for restoring the group; 0 deletes it permanently
  */
-public record DeleteConsumerGroup(long timestampMillis, String name, long minValidNonce, long restorableUntilMillis)
-        implements Command {
+public record DeleteConsumerGroup(
+        long timestampMillis, String name, long minValidReceiptNonce, long restorableUntilMillis) implements Command {
 
     private static final byte VERSION = 1;
-    private static final byte VERSION_SOFT = 2;
+    private static final byte VERSION_SOFT_DELETE = 2;
 
     @Override
     public Kind kind() {
@@ -33,8 +33,11 @@ public record DeleteConsumerGroup(long timestampMillis, String name, long minVal
         byte[] bytes = name.getBytes(UTF_8);
         ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (restorableUntilMillis == 0 ? 8 : 16) + bytes.length);
         Command.putHeader(
-                payload, Kind.DELETE_GROUP, restorableUntilMillis == 0 ? VERSION : VERSION_SOFT, timestampMillis);
-        payload.putLong(minValidNonce);
+                payload,
+                Kind.DELETE_GROUP,
+                restorableUntilMillis == 0 ? VERSION : VERSION_SOFT_DELETE,
+                timestampMillis);
+        payload.putLong(minValidReceiptNonce);
         if (restorableUntilMillis != 0) {
             payload.putLong(restorableUntilMillis);
         }
@@ -43,7 +46,7 @@ public record DeleteConsumerGroup(long timestampMillis, String name, long minVal
 
     /** @throws IllegalArgumentException if the bytes are not a DELETE_GROUP command of a known version */
     public static DeleteConsumerGroup decode(ByteBuffer payload) {
-        boolean soft = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SOFT;
+        boolean soft = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SOFT_DELETE;
         if (payload.remaining() <= HEADER_BYTES + (soft ? 16 : 8)
                 || Command.kindOf(payload) != Kind.DELETE_GROUP
                 || !(soft || Command.versionOf(payload) == VERSION)) {

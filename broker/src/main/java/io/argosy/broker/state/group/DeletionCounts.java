@@ -38,9 +38,9 @@ public final class DeletionCounts {
     private static final int NO_GROUP = 0;
 
     /** The progress in a queue of which nothing was read. It is never modified. */
-    private static final QueueProgress NOTHING_READ = new QueueProgress();
+    private static final QueueProgress EMPTY_PROGRESS = new QueueProgress();
 
-    private record Count(long belowOffset, long messages) {
+    private record Count(long countedUpToOffset, long messages) {
         static final Count NONE = new Count(0, 0);
     }
 
@@ -71,17 +71,17 @@ public final class DeletionCounts {
     }
 
     /** Returns a consumer group's count in a queue whose messages below {@code minOffset} are deleted. */
-    long of(StoredQueue queue, QueueProgress progress, long minOffset) {
+    long deletedUnreadCount(StoredQueue queue, QueueProgress progress, long minOffset) {
         Count count = get(queue);
-        return count.messages + progress.countUnread(count.belowOffset, minOffset);
+        return count.messages + progress.countUnread(count.countedUpToOffset, minOffset);
     }
 
     /** Returns a topic's own count, given the minimum offsets of its queues. */
-    long ofTopic(int topicId, List<Long> minOffsets) {
+    long deletedCountOfTopic(int topicId, List<Long> minOffsets) {
         int growing = hasConsumerGroup(topicId) ? 0 : minOffsets.size();
         return queues(NO_GROUP, topicId)
-                .mapToLong(queue ->
-                        of(queue, NOTHING_READ, queue.queueId() < growing ? minOffsets.get(queue.queueId()) : 0))
+                .mapToLong(queue -> deletedUnreadCount(
+                        queue, EMPTY_PROGRESS, queue.queueId() < growing ? minOffsets.get(queue.queueId()) : 0))
                 .sum();
     }
 
@@ -94,7 +94,7 @@ public final class DeletionCounts {
     private boolean hasConsumerGroup(int topicId) {
         Set<String> groups = consumerGroupsOf(topicId);
         return topics.topicIncludingDeleted(topicId)
-                .flatMap(TopicView::redriveGroup)
+                .flatMap(TopicView::redriveConsumerGroup)
                 .map(groups::contains)
                 .orElse(!groups.isEmpty());
     }
@@ -138,7 +138,7 @@ public final class DeletionCounts {
         boolean hadReader = hasConsumerGroup(topicId);
         loadConsumerGroup(group, topicId);
         if (!hadReader && hasConsumerGroup(topicId)) {
-            queues(NO_GROUP, topicId).forEach(queue -> update(queue, NOTHING_READ));
+            queues(NO_GROUP, topicId).forEach(queue -> countUpToMinOffset(queue, EMPTY_PROGRESS));
         }
     }
 
@@ -152,11 +152,11 @@ public final class DeletionCounts {
     }
 
     /** Records the offset at which a consumer group starts a queue. */
-    void onQueueStarted(StoredQueue queue, long startOffset) {
-        if (startOffset <= get(queue).belowOffset) {
+    void onStartOffsetSet(StoredQueue queue, long startOffset) {
+        if (startOffset <= get(queue).countedUpToOffset) {
             put(queue, Count.NONE); // The progress now covers everything that must be counted.
         } else {
-            update(queue, NOTHING_READ);
+            countUpToMinOffset(queue, EMPTY_PROGRESS);
         }
     }
 
@@ -171,7 +171,7 @@ public final class DeletionCounts {
                                         .size()
                                 == acked.count());
         if (!delivered) {
-            update(queue, progress);
+            countUpToMinOffset(queue, progress);
         }
     }
 
@@ -190,10 +190,10 @@ public final class DeletionCounts {
         writes.drainTo(batch);
     }
 
-    private void update(StoredQueue queue, QueueProgress progress) {
+    private void countUpToMinOffset(StoredQueue queue, QueueProgress progress) {
         long minOffset = minOffset(queue);
-        if (minOffset > get(queue).belowOffset) {
-            put(queue, new Count(minOffset, of(queue, progress, minOffset)));
+        if (minOffset > get(queue).countedUpToOffset) {
+            put(queue, new Count(minOffset, deletedUnreadCount(queue, progress, minOffset)));
         }
     }
 
@@ -220,7 +220,7 @@ public final class DeletionCounts {
             writes.put(
                     key(queue.groupId(), queue.topicId(), queue.queueId()),
                     ByteBuffer.allocate(16)
-                            .putLong(count.belowOffset)
+                            .putLong(count.countedUpToOffset)
                             .putLong(count.messages)
                             .array());
         }

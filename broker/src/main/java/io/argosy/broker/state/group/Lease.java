@@ -6,15 +6,21 @@ package io.argosy.broker.state.group;
  *
  * @param attempt the number of the last delivery, starting at 1; 0 if the only delivery never reached its consumer
  * @param visibleAtMillis when the message can be redelivered, in epoch milliseconds on the leader's clock
- * @param nonce the number that identifies this delivery and that a valid receipt handle must carry. Its upper half is
+ * @param receiptNonce the number that identifies this delivery and that a valid receipt handle must carry. Its upper half is
  *     the Raft term. It is negated when an offset reset invalidates the lease
  * @param clientId the client that holds the message; empty while the message awaits redelivery
- * @param attemptKey a hash of the client and its receive request's attempt_id, which identifies a retry of that
- *     request; 0 once the lease is {@link #asConfirmed}
+ * @param receiveAttemptHash a hash of the client and its receive request's attempt_id, which identifies a retry of that
+ *     request; 0 once the lease is {@link #withDeliveryConfirmed}
  * @param failure the reason given with a negative acknowledgement, kept until the next delivery; otherwise empty
  */
 public record Lease(
-        int attempt, long visibleAtMillis, long nonce, String clientId, long attemptKey, Kind kind, String failure) {
+        int attempt,
+        long visibleAtMillis,
+        long receiptNonce,
+        String clientId,
+        long receiveAttemptHash,
+        Kind kind,
+        String failure) {
 
     /** The rule that sets how long a delivered message stays hidden from other consumers. The codes are persisted. */
     public enum Kind {
@@ -56,7 +62,7 @@ public record Lease(
     }
 
     public Lease withVisibleAt(long millis) {
-        return new Lease(attempt, millis, nonce, clientId, attemptKey, kind, failure);
+        return new Lease(attempt, millis, receiptNonce, clientId, receiveAttemptHash, kind, failure);
     }
 
     /**
@@ -66,27 +72,28 @@ public record Lease(
      * @param counts whether the delivery counts toward the limit on delivery attempts
      */
     public Lease asReleased(boolean counts, long millis) {
-        return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, Kind.TIMED, failure);
+        return new Lease(counts ? attempt : attempt - 1, millis, receiptNonce, "", 0, Kind.TIMED, failure);
     }
 
     /** Returns whether the message has reached any consumer. */
     public boolean wasDelivered() {
-        return attempt > 0 || nonce != 0;
+        return attempt > 0 || receiptNonce != 0;
     }
 
     /** Returns whether the message was sent to a push consumer, but a broken connection may still have lost it. */
-    public boolean isUnconfirmed() {
-        return autoRenew() && attemptKey != 0;
+    public boolean isDeliveryUnconfirmed() {
+        return autoRenew() && receiveAttemptHash != 0;
     }
 
     /** Returns a copy marked as received, so that a lost connection or a failover causes no early redelivery. */
-    public Lease asConfirmed() {
-        return new Lease(attempt, visibleAtMillis, nonce, clientId, 0, kind, failure);
+    public Lease withDeliveryConfirmed() {
+        return new Lease(attempt, visibleAtMillis, receiptNonce, clientId, 0, kind, failure);
     }
 
     /** Returns this lease marked as received by its consumer, and extended at least until the given time. */
     public Lease renewed(long untilMillis) {
-        return new Lease(attempt, Math.max(visibleAtMillis, untilMillis), nonce, clientId, 0, Kind.RENEWABLE, failure);
+        return new Lease(
+                attempt, Math.max(visibleAtMillis, untilMillis), receiptNonce, clientId, 0, Kind.RENEWABLE, failure);
     }
 
     /**
@@ -97,22 +104,23 @@ public record Lease(
      *
      * @param redeliver whether the message is redelivered when the stale lease ends; otherwise it is skipped
      */
-    public Lease asStale(boolean redeliver) {
-        return new Lease(redeliver ? 1 : 0, visibleAtMillis, -receiptHandleNonce(), clientId, attemptKey, kind, "");
+    public Lease asStaleAfterSeek(boolean redeliver) {
+        return new Lease(
+                redeliver ? 1 : 0, visibleAtMillis, -receiptHandleNonce(), clientId, receiveAttemptHash, kind, "");
     }
 
-    public boolean isStale() {
-        return nonce < 0;
+    public boolean isStaleAfterSeek() {
+        return receiptNonce < 0;
     }
 
     /** Returns whether an offset reset skipped this message while a consumer was processing it. */
     public boolean isSkipped() {
-        return isStale() && attempt == 0;
+        return isStaleAfterSeek() && attempt == 0;
     }
 
     /** Returns the original nonce, even if an offset reset has negated the stored one to invalidate the lease. */
     public long receiptHandleNonce() {
-        return Math.abs(nonce);
+        return Math.abs(receiptNonce);
     }
 
     /** Returns whether a consumer holds the message and the lease has not expired. */

@@ -26,18 +26,19 @@ public final class OffsetSet {
     }
 
     /** The estimated heap size of the map entry for one bitmap chunk, excluding the chunk's array. */
-    private static final int ENTRY_BYTES = 64;
+    private static final int MAP_ENTRY_HEAP_BYTES = 64;
 
-    private static final int ARRAY_BYTES = 16 + OFFSETS_PER_CHUNK / Byte.SIZE;
+    private static final int CHUNK_ARRAY_HEAP_BYTES = 16 + OFFSETS_PER_CHUNK / Byte.SIZE;
 
-    private final NavigableMap<Long, long[]> chunks = new TreeMap<>();
+    private final NavigableMap<Long, long[]> bitmapChunks = new TreeMap<>();
     private long size;
     private long memoryBytes;
 
     public OffsetSet() {}
 
     OffsetSet(OffsetSet source) {
-        source.chunks.forEach((number, words) -> chunks.put(number, words == FULL_CHUNK ? words : words.clone()));
+        source.bitmapChunks.forEach(
+                (number, words) -> bitmapChunks.put(number, words == FULL_CHUNK ? words : words.clone()));
         size = source.size;
         memoryBytes = source.memoryBytes;
     }
@@ -52,8 +53,8 @@ public final class OffsetSet {
     }
 
     public boolean contains(long offset) {
-        long[] words = chunks.get(offset / OFFSETS_PER_CHUNK);
-        return words != null && (words[wordOf(offset)] & 1L << offset) != 0;
+        long[] words = bitmapChunks.get(offset / OFFSETS_PER_CHUNK);
+        return words != null && (words[wordIndexOf(offset)] & 1L << offset) != 0;
     }
 
     /** Adds the offsets in [first, end). */
@@ -62,14 +63,14 @@ public final class OffsetSet {
         while (from < end) {
             long number = from / OFFSETS_PER_CHUNK;
             long to = Math.min(end, (number + 1) * OFFSETS_PER_CHUNK);
-            long[] words = chunks.get(number);
+            long[] words = bitmapChunks.get(number);
             if (words == null) {
                 words = new long[WORDS_PER_CHUNK];
                 putChunk(number, words);
             }
             if (words != FULL_CHUNK) {
                 add(words, from, to);
-                internIfFull(number, words);
+                internChunkIfFull(number, words);
             }
             from = to;
         }
@@ -77,48 +78,48 @@ public final class OffsetSet {
 
     private void add(long[] words, long first, long end) {
         for (long from = first; from < end; from = (from & -Long.SIZE) + Long.SIZE) {
-            long added = mask(from, end) & ~words[wordOf(from)];
-            words[wordOf(from)] |= added;
+            long added = mask(from, end) & ~words[wordIndexOf(from)];
+            words[wordIndexOf(from)] |= added;
             size += Long.bitCount(added);
         }
     }
 
     private void putChunk(long number, long[] words) {
-        chunks.put(number, words);
-        memoryBytes += ENTRY_BYTES + ARRAY_BYTES;
+        bitmapChunks.put(number, words);
+        memoryBytes += MAP_ENTRY_HEAP_BYTES + CHUNK_ARRAY_HEAP_BYTES;
     }
 
-    private void internIfFull(long number, long[] words) {
+    private void internChunkIfFull(long number, long[] words) {
         if (words[WORDS_PER_CHUNK - 1] == -1 && Arrays.equals(words, FULL_CHUNK)) {
-            chunks.put(number, FULL_CHUNK);
-            memoryBytes -= ARRAY_BYTES;
+            bitmapChunks.put(number, FULL_CHUNK);
+            memoryBytes -= CHUNK_ARRAY_HEAP_BYTES;
         }
     }
 
     public void removeBelow(long offset) {
         long number = offset / OFFSETS_PER_CHUNK;
-        while (!chunks.isEmpty() && chunks.firstKey() < number) {
-            long[] words = chunks.pollFirstEntry().getValue();
+        while (!bitmapChunks.isEmpty() && bitmapChunks.firstKey() < number) {
+            long[] words = bitmapChunks.pollFirstEntry().getValue();
             size -= count(words, 0, OFFSETS_PER_CHUNK);
-            memoryBytes -= ENTRY_BYTES + (words == FULL_CHUNK ? 0 : ARRAY_BYTES);
+            memoryBytes -= MAP_ENTRY_HEAP_BYTES + (words == FULL_CHUNK ? 0 : CHUNK_ARRAY_HEAP_BYTES);
         }
-        long[] words = chunks.get(number);
+        long[] words = bitmapChunks.get(number);
         long start = number * OFFSETS_PER_CHUNK;
         if (words == null || offset == start) {
             return;
         }
         if (words == FULL_CHUNK) {
             words = FULL_CHUNK.clone();
-            chunks.put(number, words);
-            memoryBytes += ARRAY_BYTES;
+            bitmapChunks.put(number, words);
+            memoryBytes += CHUNK_ARRAY_HEAP_BYTES;
         }
         for (long from = start; from < offset; from += Long.SIZE) {
-            long removed = words[wordOf(from)] & mask(from, offset);
-            words[wordOf(from)] &= ~removed;
+            long removed = words[wordIndexOf(from)] & mask(from, offset);
+            words[wordIndexOf(from)] &= ~removed;
             size -= Long.bitCount(removed);
         }
         if (size == 0) {
-            chunks.clear();
+            bitmapChunks.clear();
             memoryBytes = 0;
         }
     }
@@ -127,7 +128,7 @@ public final class OffsetSet {
     public long nextMissing(long from) {
         long offset = from;
         while (true) {
-            long[] words = chunks.get(offset / OFFSETS_PER_CHUNK);
+            long[] words = bitmapChunks.get(offset / OFFSETS_PER_CHUNK);
             if (words == null) {
                 return offset;
             }
@@ -135,7 +136,7 @@ public final class OffsetSet {
                 offset = (offset / OFFSETS_PER_CHUNK + 1) * OFFSETS_PER_CHUNK;
                 continue;
             }
-            long missing = ~words[wordOf(offset)] & -1L << offset;
+            long missing = ~words[wordIndexOf(offset)] & -1L << offset;
             if (missing != 0) {
                 return (offset & -Long.SIZE) + Long.numberOfTrailingZeros(missing);
             }
@@ -146,10 +147,10 @@ public final class OffsetSet {
     /** Returns the lowest offset at or above the given one that is in the set. */
     public OptionalLong next(long from) {
         for (Map.Entry<Long, long[]> chunk :
-                chunks.tailMap(from / OFFSETS_PER_CHUNK).entrySet()) {
+                bitmapChunks.tailMap(from / OFFSETS_PER_CHUNK).entrySet()) {
             long start = chunk.getKey() * OFFSETS_PER_CHUNK;
             for (long at = Math.max(from, start); at < start + OFFSETS_PER_CHUNK; at = (at & -Long.SIZE) + Long.SIZE) {
-                long present = chunk.getValue()[wordOf(at)] & -1L << at;
+                long present = chunk.getValue()[wordIndexOf(at)] & -1L << at;
                 if (present != 0) {
                     return OptionalLong.of((at & -Long.SIZE) + Long.numberOfTrailingZeros(present));
                 }
@@ -164,8 +165,8 @@ public final class OffsetSet {
             return 0;
         }
         long count = 0;
-        for (Map.Entry<Long, long[]> chunk : chunks.subMap(
-                        first / OFFSETS_PER_CHUNK, true, (end - 1) / OFFSETS_PER_CHUNK, true)
+        for (Map.Entry<Long, long[]> chunk : bitmapChunks
+                .subMap(first / OFFSETS_PER_CHUNK, true, (end - 1) / OFFSETS_PER_CHUNK, true)
                 .entrySet()) {
             long start = chunk.getKey() * OFFSETS_PER_CHUNK;
             count += count(
@@ -186,28 +187,28 @@ public final class OffsetSet {
     }
 
     /** Returns a copy of a chunk's bitmap words; empty if no bit is set. */
-    Optional<long[]> chunk(long number) {
-        return Optional.ofNullable(chunks.get(number))
+    Optional<long[]> bitmapChunk(long number) {
+        return Optional.ofNullable(bitmapChunks.get(number))
                 .filter(words -> words == FULL_CHUNK || count(words, 0, OFFSETS_PER_CHUNK) > 0)
                 .map(long[]::clone);
     }
 
     /** Returns the allocated chunks. An offset belongs to chunk {@code offset / OFFSETS_PER_CHUNK}. */
-    Set<Long> chunkNumbers() {
-        return Set.copyOf(chunks.keySet());
+    Set<Long> bitmapChunkNumbers() {
+        return Set.copyOf(bitmapChunks.keySet());
     }
 
-    /** Restores one persisted chunk of the bitmap, in the form that {@link #chunk} returned. */
-    void restoreChunk(long number, long[] words) {
+    /** Restores one persisted chunk of the bitmap, in the form that {@link #bitmapChunk} returned. */
+    void restoreBitmapChunk(long number, long[] words) {
         if (words.length != WORDS_PER_CHUNK) {
             throw new IllegalArgumentException("chunk of " + words.length + " words");
         }
         putChunk(number, words.clone());
         size += count(words, 0, OFFSETS_PER_CHUNK);
-        internIfFull(number, words);
+        internChunkIfFull(number, words);
     }
 
-    private static int wordOf(long offset) {
+    private static int wordIndexOf(long offset) {
         return (int) (offset % OFFSETS_PER_CHUNK) / Long.SIZE;
     }
 

@@ -30,7 +30,7 @@ public sealed interface ProgressChange {
     record Opened(long baseOffset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.open(baseOffset);
+            progress.initStartOffset(baseOffset);
         }
     }
 
@@ -64,13 +64,13 @@ public sealed interface ProgressChange {
     /**
      * Resets the consumer group to an earlier or later offset, discarding its acknowledgements and leases in the queue.
      *
-     * @param minValidNonce the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
+     * @param minValidReceiptNonce the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
      *     handles of earlier deliveries become invalid
      */
-    record OffsetReset(long baseOffset, long minValidNonce) implements ProgressChange {
+    record OffsetReset(long baseOffset, long minValidReceiptNonce) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.seek(baseOffset, minValidNonce);
+            progress.seek(baseOffset, minValidReceiptNonce);
         }
     }
 

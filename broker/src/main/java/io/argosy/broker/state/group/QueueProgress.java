@@ -26,8 +26,8 @@ public final class QueueProgress {
     private final NavigableMap<Long, Lease> leases;
     private long nextOffset;
     private long pullOffset;
-    private boolean opened;
-    private long minValidNonce;
+    private boolean hasStartOffset;
+    private long minValidReceiptNonce;
 
     public QueueProgress() {
         acked = new AckedOffsets(0);
@@ -40,18 +40,18 @@ public final class QueueProgress {
         leases = new TreeMap<>(source.leases);
         nextOffset = source.nextOffset;
         pullOffset = source.pullOffset;
-        opened = source.opened;
-        minValidNonce = source.minValidNonce;
+        hasStartOffset = source.hasStartOffset;
+        minValidReceiptNonce = source.minValidReceiptNonce;
     }
 
     /** Returns the lowest valid receipt handle nonce: 0 until an offset reset raises it to invalidate handles. */
-    public long minValidNonce() {
-        return minValidNonce;
+    public long minValidReceiptNonce() {
+        return minValidReceiptNonce;
     }
 
     /** Returns whether the consumer group's starting offset in this queue has been set. */
-    public boolean opened() {
-        return opened;
+    public boolean hasStartOffset() {
+        return hasStartOffset;
     }
 
     public long baseOffset() {
@@ -102,8 +102,8 @@ public final class QueueProgress {
      * is later. Returns empty if the consumer group has never read this queue.
      */
     public OptionalLong resumeOffset() {
-        return opened || pullOffset != NO_OFFSET
-                ? OptionalLong.of(Math.max(firstUnread(), pullOffset))
+        return hasStartOffset || pullOffset != NO_OFFSET
+                ? OptionalLong.of(Math.max(firstUnreadOffset(), pullOffset))
                 : OptionalLong.empty();
     }
 
@@ -116,11 +116,11 @@ public final class QueueProgress {
      * acknowledgements are then only left over from an offset reset or from former push consumers.
      */
     public boolean usesCommittedOffset() {
-        return !opened || (leases.isEmpty() && pullOffset > baseOffset());
+        return !hasStartOffset || (leases.isEmpty() && pullOffset > baseOffset());
     }
 
     /** Returns the offset below which every message is acknowledged, skipped, or committed by a pull consumer. */
-    long firstUnread() {
+    long firstUnreadOffset() {
         if (usesCommittedOffset()) {
             return Math.max(baseOffset(), pullOffset);
         }
@@ -133,14 +133,14 @@ public final class QueueProgress {
 
     /** Returns whether any message at or above the offset was delivered, acknowledged or committed. */
     boolean hasProgressFrom(long first) {
-        return firstUnread() > first
+        return firstUnreadOffset() > first
                 || acked.count(first, Long.MAX_VALUE) > 0
                 || !leases.tailMap(first, true).isEmpty();
     }
 
     /** Counts the messages in [from, end) that are not acknowledged, skipped or committed, even if in flight. */
     long countUnread(long from, long end) {
-        long first = Math.max(from, firstUnread());
+        long first = Math.max(from, firstUnreadOffset());
         if (first >= end) {
             return 0;
         }
@@ -161,9 +161,9 @@ public final class QueueProgress {
         }
     }
 
-    void open(long base) {
-        if (!opened) {
-            opened = true;
+    void initStartOffset(long base) {
+        if (!hasStartOffset) {
+            hasStartOffset = true;
             advanceBaseOffset(base);
         }
     }
@@ -197,13 +197,13 @@ public final class QueueProgress {
         acked = new AckedOffsets(base);
         leases.clear();
         nextOffset = base;
-        opened = opened || pullOffset == NO_OFFSET;
-        minValidNonce = Math.max(minValidNonce, newHandlesFrom);
+        hasStartOffset = hasStartOffset || pullOffset == NO_OFFSET;
+        minValidReceiptNonce = Math.max(minValidReceiptNonce, newHandlesFrom);
         pullOffset = pullOffset == NO_OFFSET ? NO_OFFSET : base;
     }
 
     void skip(long offset) {
-        opened = opened || pullOffset == NO_OFFSET;
+        hasStartOffset = hasStartOffset || pullOffset == NO_OFFSET;
         advanceBaseOffset(offset);
         pullOffset = pullOffset == NO_OFFSET ? NO_OFFSET : Math.max(pullOffset, offset);
     }
@@ -213,9 +213,9 @@ public final class QueueProgress {
     }
 
     void restore(long base, boolean wasOpened, OptionalLong pull, long oldHandlesFrom) {
-        minValidNonce = oldHandlesFrom;
+        minValidReceiptNonce = oldHandlesFrom;
         acked = new AckedOffsets(base);
-        opened = wasOpened;
+        hasStartOffset = wasOpened;
         pullOffset = pull.orElse(NO_OFFSET);
         nextOffset = base;
     }
@@ -251,8 +251,8 @@ public final class QueueProgress {
     }
 
     private String describe() {
-        StringBuilder text = new StringBuilder("opened=" + opened + " handles=" + minValidNonce + " base="
-                + baseOffset() + " next=" + nextOffset + " pull=" + pullOffset + " acked=");
+        StringBuilder text = new StringBuilder("opened=" + hasStartOffset + " handles=" + minValidReceiptNonce
+                + " base=" + baseOffset() + " next=" + nextOffset + " pull=" + pullOffset + " acked=");
         OptionalLong first = acked.nextAcked(0);
         while (first.isPresent()) {
             long end = acked.nextUnacked(first.getAsLong());

@@ -19,7 +19,7 @@ final class RetainedFilterMerger {
 
     static final int CHARACTERS_MAX = 65_536;
 
-    private static final Comparator<RetainedFilter> LEAST_RECENT =
+    private static final Comparator<RetainedFilter> LEAST_RECENTLY_USED_FIRST =
             Comparator.comparingLong(RetainedFilter::lastUsedMillis).thenComparing(RetainedFilter.BY_EXPRESSION);
 
     private RetainedFilterMerger() {}
@@ -39,7 +39,7 @@ final class RetainedFilterMerger {
                                 .mapToInt(filter -> filter.expression().length())
                                 .sum()
                         > CHARACTERS_MAX) {
-            filters.remove(filters.stream().min(LEAST_RECENT).orElseThrow());
+            filters.remove(filters.stream().min(LEAST_RECENTLY_USED_FIRST).orElseThrow());
         }
         return List.copyOf(filters);
     }

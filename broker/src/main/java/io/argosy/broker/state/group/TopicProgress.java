@@ -24,7 +24,7 @@ public record TopicProgress(
     @FunctionalInterface
     public interface StoreTimes {
         /** Returns the store time, in epoch milliseconds, of the first message at or after the offset, if any. */
-        OptionalLong millisAt(int topicId, int queueId, long queueOffset);
+        OptionalLong storeMillisAt(int topicId, int queueId, long queueOffset);
     }
 
     /** Adds up a consumer group's per-queue progress for each topic, and returns the totals sorted by topic id. */
@@ -48,7 +48,7 @@ public record TopicProgress(
             done += queue.endOffset() - queue.lag();
             deletedUnread += queue.deletedUnreadCount();
             if (queue.lag() > 0) {
-                oldestMillis = earlier(oldestMillis, times.millisAt(topicId, queue.queueId(), queue.baseOffset()));
+                oldestMillis = earlier(oldestMillis, times.storeMillisAt(topicId, queue.queueId(), queue.baseOffset()));
             }
         }
         return new TopicProgress(topicId, lag, oldestMillis, inFlight, done, deletedUnread);

@@ -157,9 +157,9 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 out.writeUInt32NoTag(leased.count());
                 out.writeUInt32NoTag(lease.attempt());
                 out.writeUInt64NoTag(lease.visibleAtMillis());
-                out.writeFixed64NoTag(lease.nonce());
+                out.writeFixed64NoTag(lease.receiptNonce());
                 out.writeUInt32NoTag(indexOf(lease.clientId(), stringTable));
-                out.writeFixed64NoTag(lease.attemptKey());
+                out.writeFixed64NoTag(lease.receiveAttemptHash());
                 out.writeUInt32NoTag(lease.kind().code);
                 if (!lease.failure().isEmpty()) {
                     out.writeUInt32NoTag(indexOf(lease.failure(), stringTable));
@@ -176,7 +176,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             } else if (change instanceof ProgressChange.OffsetReset reset) {
                 out.write((byte) OP_RESET);
                 out.writeUInt64NoTag(reset.baseOffset());
-                out.writeFixed64NoTag(reset.minValidNonce());
+                out.writeFixed64NoTag(reset.minValidReceiptNonce());
             } else if (change instanceof ProgressChange.Skipped skipped) {
                 out.write((byte) OP_SKIP);
                 out.writeUInt64NoTag(skipped.offset());

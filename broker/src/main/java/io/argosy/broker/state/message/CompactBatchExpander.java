@@ -39,7 +39,7 @@ public final class CompactBatchExpander {
     /** The field tags and lengths of one message's topic, topic name, system properties, id and body. */
     private static final int FRAMING_BYTES = 10;
 
-    private static final int TIME_BYTES = 12;
+    private static final int DELIVERY_TIMESTAMP_BYTES = 12;
 
     private final CompactBatch batch;
     private final ByteBuffer bytes;
@@ -71,7 +71,7 @@ public final class CompactBatchExpander {
     }
 
     /** Returns an upper bound of the total size of the batch's messages after conversion to individual messages. */
-    public static long bytesMax(CompactBatch batch) {
+    public static long expandedBytesMax(CompactBatch batch) {
         long each = (long) MESSAGE_BYTES_MAX + batch.bornHost().getBytes(StandardCharsets.UTF_8).length;
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
@@ -82,7 +82,7 @@ public final class CompactBatchExpander {
                 + topic.length
                 + MessageIdFormatter.LENGTH
                 + sharedProperties.length
-                + (delayed ? TIME_BYTES : 0);
+                + (delayed ? DELIVERY_TIMESTAMP_BYTES : 0);
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
 
@@ -92,7 +92,7 @@ public final class CompactBatchExpander {
         CodedOutputStream out = CodedOutputStream.newInstance(written);
         out.writeEnum(BODY_ENCODING_FIELD, ENCODING_IDENTITY);
         out.writeEnum(MESSAGE_TYPE_FIELD, messageType());
-        ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP_FIELD, batch.bornMillis());
+        ProtoFieldWriter.writeTimeField(out, BORN_TIMESTAMP_FIELD, batch.bornMillis());
         out.writeByteArray(BORN_HOST_FIELD, host);
         out.writeInt32(QUEUE_ID_FIELD, batch.queueId());
         return Arrays.copyOf(written, out.getTotalBytesWritten());
@@ -121,13 +121,13 @@ public final class CompactBatchExpander {
                 + MessageIdFormatter.LENGTH
                 + sharedProperties.length
                 + (delayed
-                        ? ProtoFieldWriter.size(
-                                DELIVERY_TIMESTAMP_FIELD, ProtoFieldWriter.timeBytes(batch.dueMillis(ordinal)))
+                        ? ProtoFieldWriter.encodedFieldSize(
+                                DELIVERY_TIMESTAMP_FIELD, ProtoFieldWriter.encodedTimeSize(batch.dueMillis(ordinal)))
                         : 0);
-        int size = ProtoFieldWriter.size(TOPIC_FIELD, topicBytes)
+        int size = ProtoFieldWriter.encodedFieldSize(TOPIC_FIELD, topicBytes)
                 + cursor.propertiesLength()
-                + ProtoFieldWriter.size(SYSTEM_PROPERTIES_FIELD, systemBytes)
-                + ProtoFieldWriter.size(BODY_FIELD, cursor.bodyLength());
+                + ProtoFieldWriter.encodedFieldSize(SYSTEM_PROPERTIES_FIELD, systemBytes)
+                + ProtoFieldWriter.encodedFieldSize(BODY_FIELD, cursor.bodyLength());
         byte[] message = new byte[size];
         CodedOutputStream out = CodedOutputStream.newInstance(message);
         try {
@@ -141,7 +141,7 @@ public final class CompactBatchExpander {
             out.writeByteArray(MESSAGE_ID_FIELD, id);
             out.writeRawBytes(sharedProperties);
             if (delayed) {
-                ProtoFieldWriter.writeTime(out, DELIVERY_TIMESTAMP_FIELD, batch.dueMillis(ordinal));
+                ProtoFieldWriter.writeTimeField(out, DELIVERY_TIMESTAMP_FIELD, batch.dueMillis(ordinal));
             }
             ProtoFieldWriter.writeHeader(out, BODY_FIELD, cursor.bodyLength());
             ProtoFieldWriter.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);

@@ -45,11 +45,11 @@ public final class DeliveredMessageEncoder {
 
     private static final int ENCODING_IDENTITY = 1;
     private static final int DIGEST_MD5 = 2;
-    private static final byte[] NONE = {};
-    private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] EMPTY_BYTES = {};
+    private static final byte[] HEX_DIGITS = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
 
     /** An upper bound on the fields that the broker adds, excluding the store host and receipt handle strings. */
-    private static final int FIXED_BYTES_MAX = 256;
+    private static final int FIXED_FIELDS_BYTES_MAX = 256;
 
     private final String storeHost;
     private final ThreadLocal<MessageDigest> md5 = ThreadLocal.withInitial(DeliveredMessageEncoder::newMd5);
@@ -94,7 +94,7 @@ public final class DeliveredMessageEncoder {
             ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata, boolean wrapped)
             throws IOException {
         byte[] addition = new byte
-                [FIXED_BYTES_MAX
+                [FIXED_FIELDS_BYTES_MAX
                         + 3 * storeHost.length()
                         + 3 * metadata.receiptHandle().map(String::length).orElse(0)];
         CodedOutputStream added = CodedOutputStream.newInstance(addition);
@@ -108,13 +108,16 @@ public final class DeliveredMessageEncoder {
         int headBytes = headEnd - stored.position();
         int tailBytes = hasSystem ? stored.limit() - scan.systemPropertiesEnd() : 0;
         byte[] topic = metadata.topic().isEmpty() || scan.topicEquals(metadata.topic())
-                ? NONE
+                ? EMPTY_BYTES
                 : metadata.topic().getBytes(StandardCharsets.UTF_8);
         int resourceBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME_FIELD, topic);
-        int topicBytes = topic.length == 0 ? 0 : ProtoFieldWriter.size(TOPIC_FIELD, resourceBytes);
-        int messageBytes =
-                headBytes + ProtoFieldWriter.size(SYSTEM_PROPERTIES_FIELD, systemBytes) + tailBytes + topicBytes;
-        byte[] result = new byte[wrapped ? ProtoFieldWriter.size(RESPONSE_MESSAGE_FIELD, messageBytes) : messageBytes];
+        int topicBytes = topic.length == 0 ? 0 : ProtoFieldWriter.encodedFieldSize(TOPIC_FIELD, resourceBytes);
+        int messageBytes = headBytes
+                + ProtoFieldWriter.encodedFieldSize(SYSTEM_PROPERTIES_FIELD, systemBytes)
+                + tailBytes
+                + topicBytes;
+        byte[] result = new byte
+                [wrapped ? ProtoFieldWriter.encodedFieldSize(RESPONSE_MESSAGE_FIELD, messageBytes) : messageBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(result);
         if (wrapped) {
             ProtoFieldWriter.writeHeader(out, RESPONSE_MESSAGE_FIELD, messageBytes);
@@ -146,9 +149,9 @@ public final class DeliveredMessageEncoder {
             out.writeEnum(MESSAGE_TYPE_FIELD, scan.derivedMessageType());
         }
         if (!scan.hasBornTimestamp()) {
-            ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP_FIELD, metadata.storeTimestampMillis());
+            ProtoFieldWriter.writeTimeField(out, BORN_TIMESTAMP_FIELD, metadata.storeTimestampMillis());
         }
-        ProtoFieldWriter.writeTime(out, STORE_TIMESTAMP_FIELD, metadata.storeTimestampMillis());
+        ProtoFieldWriter.writeTimeField(out, STORE_TIMESTAMP_FIELD, metadata.storeTimestampMillis());
         out.writeString(STORE_HOST_FIELD, storeHost);
         if (metadata.receiptHandle().isPresent()) {
             out.writeString(RECEIPT_HANDLE_FIELD, metadata.receiptHandle().get());
@@ -157,7 +160,7 @@ public final class DeliveredMessageEncoder {
         out.writeInt64(QUEUE_OFFSET_FIELD, metadata.queueOffset());
         if (metadata.invisibleDuration().isPresent()) {
             Duration invisible = metadata.invisibleDuration().get();
-            ProtoFieldWriter.writeTime(out, INVISIBLE_DURATION_FIELD, invisible.getSeconds(), invisible.getNano());
+            ProtoFieldWriter.writeTimeField(out, INVISIBLE_DURATION_FIELD, invisible.getSeconds(), invisible.getNano());
         }
         out.writeInt32(DELIVERY_ATTEMPT_FIELD, metadata.deliveryAttempt());
     }
@@ -171,8 +174,8 @@ public final class DeliveredMessageEncoder {
         byte[] sum = digest.digest();
         byte[] hex = new byte[sum.length * 2];
         for (int i = 0; i < sum.length; i++) {
-            hex[2 * i] = HEX[(sum[i] >> 4) & 15];
-            hex[2 * i + 1] = HEX[sum[i] & 15];
+            hex[2 * i] = HEX_DIGITS[(sum[i] >> 4) & 15];
+            hex[2 * i + 1] = HEX_DIGITS[sum[i] & 15];
         }
         return hex;
     }

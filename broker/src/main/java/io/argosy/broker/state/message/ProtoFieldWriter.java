@@ -10,7 +10,7 @@ final class ProtoFieldWriter {
     private ProtoFieldWriter() {}
 
     /** Returns the size of a field with this much content, including its tag and length. */
-    static int size(int number, int contentBytes) {
+    static int encodedFieldSize(int number, int contentBytes) {
         return CodedOutputStream.computeTagSize(number)
                 + CodedOutputStream.computeUInt32SizeNoTag(contentBytes)
                 + contentBytes;
@@ -29,23 +29,23 @@ final class ProtoFieldWriter {
     }
 
     /** Writes epoch milliseconds as a {@code Timestamp} field. */
-    static void writeTime(CodedOutputStream out, int number, long millis) throws IOException {
-        writeTime(out, number, Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
+    static void writeTimeField(CodedOutputStream out, int number, long millis) throws IOException {
+        writeTimeField(out, number, Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
     }
 
     /** Writes a {@code Timestamp} or {@code Duration} field; both have the same layout. */
-    static void writeTime(CodedOutputStream out, int number, long seconds, int nanos) throws IOException {
-        writeHeader(out, number, timeBytes(seconds, nanos));
+    static void writeTimeField(CodedOutputStream out, int number, long seconds, int nanos) throws IOException {
+        writeHeader(out, number, encodedTimeSize(seconds, nanos));
         out.writeInt64(1, seconds);
         out.writeInt32(2, nanos);
     }
 
     /** Returns the content size of the {@code Timestamp} for these epoch milliseconds. */
-    static int timeBytes(long millis) {
-        return timeBytes(Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
+    static int encodedTimeSize(long millis) {
+        return encodedTimeSize(Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
     }
 
-    private static int timeBytes(long seconds, int nanos) {
+    private static int encodedTimeSize(long seconds, int nanos) {
         return CodedOutputStream.computeInt64Size(1, seconds) + CodedOutputStream.computeInt32Size(2, nanos);
     }
 }

@@ -43,7 +43,7 @@ public final class ProtoMessageValidator {
     private static final int USER_PROPERTIES_FIELD = 2;
     private static final int TAG_FIELD = 1;
     private static final int KEYS_FIELD = 2;
-    private static final String NESTED_MESSAGE = "a message in system_properties";
+    private static final String NESTED_MESSAGE_ERROR_LABEL = "a message in system_properties";
 
     /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
     private static final short MESSAGE_GROUP_TAG = (short) 0x8a01;
@@ -81,7 +81,7 @@ public final class ProtoMessageValidator {
     private int bodyEncoding;
     private int messageType;
     private int queueId;
-    private int systemFieldsSeen;
+    private int seenSystemFieldsMask;
 
     /** Returns whether the buffer's remaining bytes are a valid message, without moving its position. */
     public boolean scan(ByteBuffer bytes) {
@@ -109,7 +109,7 @@ public final class ProtoMessageValidator {
         userPropertyCount = userPropertyBytes = keyCount = keyBytes = 0;
         bodyEncoding = messageType = 0;
         queueId = ABSENT;
-        systemFieldsSeen = 0;
+        seenSystemFieldsMask = 0;
         while (problem == null && cursor < limit) {
             scanMessageField();
         }
@@ -263,8 +263,8 @@ public final class ProtoMessageValidator {
                     scanString("system_properties");
                 }
             }
-            case 4 -> scanNestedMessage(tag, 1, NESTED_MESSAGE, "digest");
-            case 7, 9, 11, 15, 19 -> scanNestedMessage(tag, 2, NESTED_MESSAGE, "");
+            case 4 -> scanNestedMessage(tag, 1, NESTED_MESSAGE_ERROR_LABEL, "digest");
+            case 7, 9, 11, 15, 19 -> scanNestedMessage(tag, 2, NESTED_MESSAGE_ERROR_LABEL, "");
             case 20 -> scanNestedMessage(tag, 0, "dead_letter_queue", "dead_letter_queue");
             case 5 -> bodyEncoding = (int) readVarintField(tag);
             case 6 -> messageType = (int) readVarintField(tag);
@@ -273,7 +273,7 @@ public final class ProtoMessageValidator {
             default -> skip(tag);
         }
         if (field < 32) {
-            systemFieldsSeen |= 1 << field;
+            seenSystemFieldsMask |= 1 << field;
         }
     }
 
@@ -283,7 +283,7 @@ public final class ProtoMessageValidator {
      * @param varints how many of the fields, counted from the first, are numbers; the remaining fields are strings
      */
     private void scanNestedMessage(int outerTag, int varints, String name, String stringName) {
-        requireFirstSystemField(outerTag);
+        rejectDuplicateSystemField(outerTag);
         if (!expectWireType(outerTag, LENGTH_DELIMITED, name)) {
             return;
         }
@@ -317,8 +317,8 @@ public final class ProtoMessageValidator {
         }
     }
 
-    private void requireFirstSystemField(int tag) {
-        if ((systemFieldsSeen & (1 << (tag >>> 3))) != 0) {
+    private void rejectDuplicateSystemField(int tag) {
+        if ((seenSystemFieldsMask & (1 << (tag >>> 3))) != 0) {
             fail("a second field " + (tag >>> 3) + " in system_properties");
         }
     }
@@ -388,7 +388,7 @@ public final class ProtoMessageValidator {
     /** Validates and skips a string field, and returns its length. */
     private int scanString(String field) {
         int length = readLength();
-        if (!Utf8Validator.valid(in, cursor, length)) {
+        if (!Utf8Validator.isValid(in, cursor, length)) {
             fail(field + " is not UTF-8");
             return 0;
         }
@@ -501,7 +501,7 @@ public final class ProtoMessageValidator {
 
     /** Returns whether system_properties contains the field with this number. */
     public boolean hasSystemField(int number) {
-        return (systemFieldsSeen & (1 << number)) != 0;
+        return (seenSystemFieldsMask & (1 << number)) != 0;
     }
 
     public int bodyPosition() {
@@ -526,8 +526,8 @@ public final class ProtoMessageValidator {
         return tagLength == 0 ? 0 : BytesHash.ofTag(in, tagPosition, tagLength);
     }
 
-    /** Returns the message group's hash, like {@link SystemPropertyReader#groupHashOf}; 0 if there is none. */
-    public int groupHash() {
+    /** Returns the message group's hash, like {@link SystemPropertyReader#messageGroupHashOf}; 0 if there is none. */
+    public int messageGroupHash() {
         return messageGroupLength == 0 ? 0 : BytesHash.ofTag(in, messageGroupPosition, messageGroupLength);
     }
 

@@ -36,7 +36,7 @@ public final class SystemPropertyReader {
     }
 
     /** Returns the position and length of message_id, packed as {@code position << 32 | length}, or {@link #ABSENT}. */
-    public static long messageIdOf(ByteBuffer message, int position, int length) {
+    public static long packedMessageIdRangeOf(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         long found = ABSENT;
         while (system.next()) {
@@ -53,7 +53,7 @@ public final class SystemPropertyReader {
     }
 
     /** Like {@link #visitKeys}, for a range with only the system properties, as compact batches store them. */
-    public static void visitKeysIn(ByteBuffer system, int position, int length, RangeVisitor visitor) {
+    public static void visitKeysInSystemProperties(ByteBuffer system, int position, int length, RangeVisitor visitor) {
         visitKeys(new ProtobufFieldCursor(system, position, position + length), system, visitor);
     }
 
@@ -67,7 +67,7 @@ public final class SystemPropertyReader {
     }
 
     /** Returns the {@link BytesHash#ofTag} hash of the message group, or 0 if the message has none. */
-    public static int groupHashOf(ByteBuffer message, int position, int length) {
+    public static int messageGroupHashOf(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         int hash = 0;
         while (system.next()) {

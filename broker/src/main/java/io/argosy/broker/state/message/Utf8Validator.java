@@ -8,7 +8,7 @@ final class Utf8Validator {
     private Utf8Validator() {}
 
     /** Checks for well-formed UTF-8 by table 3-7 of the Unicode standard, as protobuf parsers require. */
-    static boolean valid(ByteBuffer bytes, int position, int length) {
+    static boolean isValid(ByteBuffer bytes, int position, int length) {
         int end = position + length;
         int at = position;
         while (at < end) {

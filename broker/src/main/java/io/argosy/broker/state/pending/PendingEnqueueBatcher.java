@@ -16,8 +16,8 @@ import java.util.function.BiConsumer;
  */
 public final class PendingEnqueueBatcher {
 
-    private static final int ENTRY_BYTES = 256 << 10;
-    private static final int ENTRY_MESSAGES = 1000;
+    private static final int LOG_ENTRY_BYTES_TARGET = 256 << 10;
+    private static final int LOG_ENTRY_MESSAGES_MAX = 1000;
 
     private record Queue(int topicId, int queueId) {}
 
@@ -28,7 +28,7 @@ public final class PendingEnqueueBatcher {
 
     private final long nowMillis;
     private final BiConsumer<ConditionalEnqueue, List<PendingMessage>> sink;
-    private final Map<Queue, QueueBatch> groups = new LinkedHashMap<>();
+    private final Map<Queue, QueueBatch> batchesByQueue = new LinkedHashMap<>();
 
     /**
      * Creates a batcher whose commands carry the given timestamp.
@@ -42,22 +42,22 @@ public final class PendingEnqueueBatcher {
 
     public void add(PendingMessage message) {
         Queue queue = new Queue(message.topicId(), message.queueId());
-        QueueBatch group = groups.computeIfAbsent(queue, first -> new QueueBatch());
+        QueueBatch group = batchesByQueue.computeIfAbsent(queue, first -> new QueueBatch());
         group.messages.add(message);
         group.bytes += message.bytes().remaining();
-        if (group.messages.size() == ENTRY_MESSAGES || group.bytes >= ENTRY_BYTES) {
-            groups.remove(queue);
-            emit(queue, group);
+        if (group.messages.size() == LOG_ENTRY_MESSAGES_MAX || group.bytes >= LOG_ENTRY_BYTES_TARGET) {
+            batchesByQueue.remove(queue);
+            emitBatch(queue, group);
         }
     }
 
     /** Emits commands for all partially filled batches. */
     public void flush() {
-        groups.forEach(this::emit);
-        groups.clear();
+        batchesByQueue.forEach(this::emitBatch);
+        batchesByQueue.clear();
     }
 
-    private void emit(Queue queue, QueueBatch group) {
+    private void emitBatch(Queue queue, QueueBatch group) {
         PublishBatch.Builder batch = new PublishBatch.Builder(
                 queue.topicId, queue.queueId, nowMillis, ClientHash.NONE, group.messages.size(), group.bytes);
         for (PendingMessage message : group.messages) {

@@ -21,14 +21,14 @@ import java.util.stream.IntStream;
 final class PendingEntryRow {
 
     /** A row's delivery times must differ by less, or the leader would reread a large entry for each message. */
-    static final int DUE_SPAN_MILLIS = 1000;
+    static final int DUE_TIME_SPREAD_LIMIT_MILLIS = 1000;
 
     private static final byte VERSION = 1;
 
-    private static final int HALF_FLAG_POS = 1;
+    private static final int HALF_MESSAGE_FLAG_POS = 1;
     private static final int TOPIC_POS = 2;
     private static final int QUEUE_POS = 6;
-    private static final int TIME_POS = 10;
+    private static final int BASE_DUE_TIME_POS = 10;
     private static final int EXPIRY_POS = 18;
     private static final int SIZE_POS = 26;
     private static final int COUNT_POS = 30;
@@ -37,11 +37,11 @@ final class PendingEntryRow {
     private static final int STATUSES_POS = 36;
 
     // The possible statuses of each delayed or transactional message in the row. The codes are persisted.
-    private static final byte PENDING = 0;
-    private static final byte CANCELLED = 1;
-    private static final byte COMMITTED = 2;
+    private static final byte STATUS_PENDING = 0;
+    private static final byte STATUS_CANCELLED = 1;
+    private static final byte STATUS_COMMITTED = 2;
     /** The message was enqueued at its delivery time, or copied to a separate row of the state store. */
-    private static final byte UNTRACKED = 3;
+    private static final byte STATUS_UNTRACKED = 3;
 
     private final long logIndex;
     private final ByteBuffer row;
@@ -56,7 +56,7 @@ final class PendingEntryRow {
 
     /**
      * Creates the row for a new log entry, with all its messages marked as waiting. The messages can share a row only
-     * if all are transactional, or all are delayed and due within {@link #DUE_SPAN_MILLIS} of each other. Otherwise
+     * if all are transactional, or all are delayed and due within {@link #DUE_TIME_SPREAD_LIMIT_MILLIS} of each other. Otherwise
      * returns empty.
      */
     static Optional<PendingEntryRow> of(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
@@ -68,8 +68,9 @@ final class PendingEntryRow {
             }
         }
         boolean halves = times.getCount() == 0;
-        boolean together =
-                times.getCount() == count && times.getMin() > 0 && times.getMax() - times.getMin() < DUE_SPAN_MILLIS;
+        boolean together = times.getCount() == count
+                && times.getMin() > 0
+                && times.getMax() - times.getMin() < DUE_TIME_SPREAD_LIMIT_MILLIS;
         if (!halves && !together) {
             return Optional.empty();
         }
@@ -138,17 +139,17 @@ final class PendingEntryRow {
 
     /** Returns the message without its bytes; empty if this row does not track it. */
     Optional<PendingMessage> find(int ordinal) {
-        if (ordinal >= count() || status(ordinal) == UNTRACKED) {
+        if (ordinal >= count() || status(ordinal) == STATUS_UNTRACKED) {
             return Optional.empty();
         }
         State state = switch (status(ordinal)) {
-            case CANCELLED -> State.WITHDRAWN;
-            case COMMITTED -> State.COMMITTED;
+            case STATUS_CANCELLED -> State.WITHDRAWN;
+            case STATUS_COMMITTED -> State.COMMITTED;
             default -> isTransactional() ? State.HALF : State.DELAYED;
         };
         return Optional.of(new PendingMessage(
                 PendingMessage.ticket(logIndex, ordinal),
-                row.getLong(TIME_POS) + dueDeltaMillis(ordinal),
+                row.getLong(BASE_DUE_TIME_POS) + dueDeltaMillis(ordinal),
                 row.getInt(TOPIC_POS),
                 row.getInt(QUEUE_POS),
                 0,
@@ -159,13 +160,13 @@ final class PendingEntryRow {
 
     /** Records a commit or cancellation, and extends the row's lifetime so that a retry can learn the outcome. */
     void recordOutcome(PendingMessage ended) {
-        setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : CANCELLED);
+        setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? STATUS_COMMITTED : STATUS_CANCELLED);
         row.putLong(EXPIRY_POS, Math.max(row.getLong(EXPIRY_POS), ended.expiryMillis()));
     }
 
     /** Stops tracking a message that was enqueued or copied to a separate row. */
-    void untrack(int ordinal) {
-        setStatus(ordinal, UNTRACKED);
+    void stopTrackingMessage(int ordinal) {
+        setStatus(ordinal, STATUS_UNTRACKED);
     }
 
     private void setStatus(int ordinal, byte fate) {
@@ -177,11 +178,11 @@ final class PendingEntryRow {
         if (pendingCount() == 0) {
             return row.getLong(EXPIRY_POS);
         }
-        int earliest = isTransactional() ? 0 : DUE_SPAN_MILLIS;
+        int earliest = isTransactional() ? 0 : DUE_TIME_SPREAD_LIMIT_MILLIS;
         for (int i = 0; i < count() && earliest > 0; i++) {
-            earliest = status(i) == PENDING ? Math.min(earliest, dueDeltaMillis(i)) : earliest;
+            earliest = status(i) == STATUS_PENDING ? Math.min(earliest, dueDeltaMillis(i)) : earliest;
         }
-        return row.getLong(TIME_POS) + earliest;
+        return row.getLong(BASE_DUE_TIME_POS) + earliest;
     }
 
     /**
@@ -194,7 +195,7 @@ final class PendingEntryRow {
     Iterator<DueTicket> dueTickets() {
         if (pendingCount() == 0) {
             int ended = IntStream.range(0, count())
-                    .filter(ordinal -> status(ordinal) != UNTRACKED)
+                    .filter(ordinal -> status(ordinal) != STATUS_UNTRACKED)
                     .findFirst()
                     .orElseThrow();
             return List.of(new DueTicket(nextDueMillis(), PendingMessage.ticket(logIndex, ended)))
@@ -204,7 +205,7 @@ final class PendingEntryRow {
         // into an int, and create the result objects lazily.
         int[] order = new int[pendingCount()];
         for (int i = 0, found = 0; found < order.length; i++) {
-            if (status(i) == PENDING) {
+            if (status(i) == STATUS_PENDING) {
                 order[found++] = dueDeltaMillis(i) << 16 | i;
             }
         }
@@ -221,13 +222,13 @@ final class PendingEntryRow {
             public DueTicket next() {
                 int both = order[next++];
                 return new DueTicket(
-                        row.getLong(TIME_POS) + (both >>> 16), PendingMessage.ticket(logIndex, both & 0xffff));
+                        row.getLong(BASE_DUE_TIME_POS) + (both >>> 16), PendingMessage.ticket(logIndex, both & 0xffff));
             }
         };
     }
 
     private boolean isTransactional() {
-        return row.get(HALF_FLAG_POS) == 1;
+        return row.get(HALF_MESSAGE_FLAG_POS) == 1;
     }
 
     private byte status(int ordinal) {

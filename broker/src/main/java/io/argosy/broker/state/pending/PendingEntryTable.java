@@ -27,7 +27,7 @@ final class PendingEntryTable {
      * record. If a new record expires within this duration, the leader is notified right away. It finds all other
      * records through periodic scans.
      */
-    private static final long EXPIRY_HORIZON_MILLIS = 60_000;
+    private static final long OUTCOME_EXPIRY_LOOKAHEAD_MILLIS = 60_000;
 
     /**
      * A log entry's row before and after the batch of log entries that is being applied.
@@ -110,7 +110,7 @@ final class PendingEntryTable {
         });
     }
 
-    private static boolean hasPending(Optional<PendingEntryRow> row) {
+    private static boolean hasPendingMessages(Optional<PendingEntryRow> row) {
         return row.filter(found -> found.pendingCount() > 0).isPresent();
     }
 
@@ -124,15 +124,15 @@ final class PendingEntryTable {
     OptionalLong firstPendingLogIndex(long fromIndex, long toIndex) {
         long[] first = {toIndex};
         changes.forEach((logIndex, change) -> {
-            if (hasPending(change.after)) {
+            if (hasPendingMessages(change.after)) {
                 first[0] = Math.min(first[0], logIndex);
             }
         });
         if (fromIndex < first[0]) {
             store.scan(
                     Family.META,
-                    PendingMessageKeys.inLogKey(fromIndex),
-                    PendingMessageKeys.inLogKey(first[0]),
+                    PendingMessageKeys.pinnedLogEntryKey(fromIndex),
+                    PendingMessageKeys.pinnedLogEntryKey(first[0]),
                     (key, value) -> {
                         boolean changed = changes.containsKey(PendingMessageKeys.ticketOrLogIndexOf(key));
                         first[0] = changed ? first[0] : PendingMessageKeys.ticketOrLogIndexOf(key);
@@ -152,10 +152,10 @@ final class PendingEntryTable {
         changes.forEach((logIndex, change) -> {
             rowCache.remove(logIndex);
             Optional<PendingEntryRow> after = change.rowToStore();
-            if (hasPending(after) && !hasPending(change.before)) {
-                batch.put(Family.META, PendingMessageKeys.inLogKey(logIndex), new byte[0]);
-            } else if (!hasPending(after) && hasPending(change.before)) {
-                batch.delete(Family.META, PendingMessageKeys.inLogKey(logIndex));
+            if (hasPendingMessages(after) && !hasPendingMessages(change.before)) {
+                batch.put(Family.META, PendingMessageKeys.pinnedLogEntryKey(logIndex), new byte[0]);
+            } else if (!hasPendingMessages(after) && hasPendingMessages(change.before)) {
+                batch.delete(Family.META, PendingMessageKeys.pinnedLogEntryKey(logIndex));
             }
             Optional<byte[]> key = after.map(PendingEntryTable::indexKeyOf);
             change.before
@@ -172,7 +172,7 @@ final class PendingEntryTable {
             // lookup could miss messages that are concurrently moved from this shared row to rows of their own.
             batch.put(Family.META, key.orElseThrow(), row.encode());
             if (!row.hasOpenTransactions()
-                    && (row.pendingCount() > 0 || row.isExpired(nowMillis + EXPIRY_HORIZON_MILLIS))) {
+                    && (row.pendingCount() > 0 || row.isExpired(nowMillis + OUTCOME_EXPIRY_LOOKAHEAD_MILLIS))) {
                 timed.accept(row.nextDueMillis());
             }
         });
@@ -180,7 +180,9 @@ final class PendingEntryTable {
 
     private static byte[] indexKeyOf(PendingEntryRow row) {
         return PendingMessageKeys.entryIndexKey(
-                row.hasOpenTransactions() ? PendingMessageKeys.HALF_MESSAGE_INDEX : PendingMessageKeys.TIME_INDEX,
+                row.hasOpenTransactions()
+                        ? PendingMessageKeys.HALF_MESSAGE_INDEX
+                        : PendingMessageKeys.TIME_INDEX_PREFIX,
                 row.nextDueMillis(),
                 row.logIndex());
     }

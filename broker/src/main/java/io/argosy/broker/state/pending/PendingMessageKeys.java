@@ -11,13 +11,13 @@ final class PendingMessageKeys {
     // The key prefixes of two indexes. The index TIME holds delayed messages, by delivery time. It also holds the
     // records of committed or canceled messages, by expiry time. The index HALF holds uncommitted transactional
     // messages, by arrival time.
-    static final byte TIME_INDEX = 2;
+    static final byte TIME_INDEX_PREFIX = 2;
     static final byte HALF_MESSAGE_INDEX = 4;
 
     private static final byte MESSAGE_PREFIX = 1;
     private static final byte TOTALS_PREFIX = 3;
     private static final byte ENTRY_PREFIX = 5;
-    private static final byte IN_LOG_PREFIX = 6;
+    private static final byte PINNED_LOG_ENTRY_PREFIX = 6;
 
     private static final int INDEX_KEY_BYTES = 17;
 
@@ -40,8 +40,11 @@ final class PendingMessageKeys {
     }
 
     /** Returns the key that marks a log entry as holding a pending message. Such an entry must not be trimmed. */
-    static byte[] inLogKey(long logIndex) {
-        return ByteBuffer.allocate(9).put(IN_LOG_PREFIX).putLong(logIndex).array();
+    static byte[] pinnedLogEntryKey(long logIndex) {
+        return ByteBuffer.allocate(9)
+                .put(PINNED_LOG_ENTRY_PREFIX)
+                .putLong(logIndex)
+                .array();
     }
 
     /** Returns the 8-byte number that follows the key's prefix. */

@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
 public final class PendingMessageTable implements CommandApplier {
 
     /** The delayed messages of a log entry share one row only if their delivery times differ by less than this. */
-    public static final int DUE_SPAN_MILLIS = PendingEntryRow.DUE_SPAN_MILLIS;
+    public static final int DUE_TIME_SPREAD_LIMIT_MILLIS = PendingEntryRow.DUE_TIME_SPREAD_LIMIT_MILLIS;
 
     /** The result of canceling a delayed message or rolling back a transactional message. */
     public enum CancelResult {
@@ -80,7 +80,7 @@ public final class PendingMessageTable implements CommandApplier {
     private final PendingTopicTotals topicTotals = new PendingTopicTotals();
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
     private volatile Totals totals = Totals.NONE;
-    private volatile Supplier<TicketNumbering> tickets = () -> TicketNumbering.UNCHANGED;
+    private volatile Supplier<TicketNumbering> ticketNumbering = () -> TicketNumbering.UNCHANGED;
 
     // The per-message rows that have changed but are not written to the store yet. Later log entries that are applied
     // in the same batch must see these changes.
@@ -108,9 +108,9 @@ public final class PendingMessageTable implements CommandApplier {
                 .orElse(Totals.NONE);
     }
 
-    /** Sets the source of {@link #tickets}. Call this before the first log entry is applied. */
+    /** Sets the source of {@link #ticketNumbering}. Call this before the first log entry is applied. */
     public void setTicketNumbering(Supplier<TicketNumbering> numbering) {
-        tickets = numbering;
+        ticketNumbering = numbering;
     }
 
     // The following methods may be called on any thread.
@@ -120,8 +120,8 @@ public final class PendingMessageTable implements CommandApplier {
      * clients see. The two differ after a restore from a backup. Apply it to every ticket that is given to a client or
      * received from one.
      */
-    public TicketNumbering tickets() {
-        return tickets.get();
+    public TicketNumbering ticketNumbering() {
+        return ticketNumbering.get();
     }
 
     public Totals totals() {
@@ -154,7 +154,7 @@ public final class PendingMessageTable implements CommandApplier {
      * row only once, so it may report a message as still waiting although the message has since been enqueued or
      * canceled.
      */
-    public LongFunction<Optional<PendingMessage>> cachingFinder() {
+    public LongFunction<Optional<PendingMessage>> cachingMessageLookup() {
         Map<Long, Optional<PendingEntryRow>> rows = new HashMap<>();
         return ticket -> findInEntryRow(rows.computeIfAbsent(PendingMessage.logIndexOf(ticket), entries::find), ticket)
                 .or(() -> findInMessageRow(ticket));
@@ -180,12 +180,13 @@ public final class PendingMessageTable implements CommandApplier {
      * @param toMillis the end of the range, exclusive
      */
     public void scan(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
+        PendingIndexScan.run(
+                store, PendingMessageKeys.TIME_INDEX_PREFIX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
     /** Like {@link #scan(long, long, Predicate)}, but starts at the given time and ticket. */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, from, toMillis, visitor);
+        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX_PREFIX, from, toMillis, visitor);
     }
 
     /** Visits the tickets of uncommitted transactional messages in order of arrival time. */
@@ -262,7 +263,7 @@ public final class PendingMessageTable implements CommandApplier {
                 : Optional.empty();
         if (row.isPresent()) {
             entries.add(row.get());
-            startTopicTotals(logIndex);
+            startCountingPerTopic(logIndex);
             addToTotals(batch.topicId(), logIndex, batch.count(), row.get().pendingBytes());
             return;
         }
@@ -273,7 +274,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     /** Stores one delayed or transactional message, with its bytes, in its own row of the state store. */
     public void storeMessageRow(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
-        startTopicTotals(PendingMessage.logIndexOf(ticket));
+        startCountingPerTopic(PendingMessage.logIndexOf(ticket));
         PendingReleaseCondition condition = batch.releaseCondition(ordinal);
         boolean half = condition instanceof PendingReleaseCondition.Commit;
         add(new PendingMessage(
@@ -308,7 +309,7 @@ public final class PendingMessageTable implements CommandApplier {
             if (found.state() == State.HALF) {
                 recordOutcome(found, found.withOutcome(State.COMMITTED, entryTimeMillis));
             } else if (found.isPayloadInLog()) {
-                updateStatus(found, row -> row.untrack(found.ordinal()));
+                updateStatus(found, row -> row.stopTrackingMessage(found.ordinal()));
             } else {
                 remove(found, found.dueMillis());
                 addToTotals(
@@ -327,7 +328,8 @@ public final class PendingMessageTable implements CommandApplier {
         put(ended);
         writes.delete(indexKeyOf(message));
         writes.put(
-                PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, ended.expiryMillis(), message.ticket()),
+                PendingMessageKeys.indexKey(
+                        PendingMessageKeys.TIME_INDEX_PREFIX, ended.expiryMillis(), message.ticket()),
                 new byte[0]);
         addToTotals(message.topicId(), message.logIndex(), -1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
@@ -421,7 +423,7 @@ public final class PendingMessageTable implements CommandApplier {
                     // would
                     // skip its scan.
                     add(message.withPayload(kept.tagHash(), kept.bytes()));
-                    updateStatus(message, row -> row.untrack(message.ordinal()));
+                    updateStatus(message, row -> row.stopTrackingMessage(message.ordinal()));
                 });
     }
 
@@ -478,14 +480,14 @@ public final class PendingMessageTable implements CommandApplier {
     private void remove(PendingMessage message, long timeMillis) {
         dirtyMessages.put(message.ticket(), Optional.empty());
         writes.delete(PendingMessageKeys.ofMessage(message.ticket()));
-        writes.delete(PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, timeMillis, message.ticket()));
+        writes.delete(PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX_PREFIX, timeMillis, message.ticket()));
     }
 
     private void trackDueTime(long millis) {
         earliestDueMillis = Math.min(earliestDueMillis, millis);
     }
 
-    private void startTopicTotals(long logIndex) {
+    private void startCountingPerTopic(long logIndex) {
         if (features.isOn(Feature.PENDING_BY_TOPIC)) {
             topicTotals.startCountingAt(logIndex);
         }
@@ -521,7 +523,9 @@ public final class PendingMessageTable implements CommandApplier {
     /** Returns the key under which a message with its own row is indexed by time. */
     private static byte[] indexKeyOf(PendingMessage message) {
         return PendingMessageKeys.indexKey(
-                message.state() == State.HALF ? PendingMessageKeys.HALF_MESSAGE_INDEX : PendingMessageKeys.TIME_INDEX,
+                message.state() == State.HALF
+                        ? PendingMessageKeys.HALF_MESSAGE_INDEX
+                        : PendingMessageKeys.TIME_INDEX_PREFIX,
                 message.dueMillis(),
                 message.ticket());
     }

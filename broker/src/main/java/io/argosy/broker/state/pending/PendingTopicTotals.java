@@ -17,26 +17,26 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class PendingTopicTotals {
 
-    private static final long NOT_STARTED = Long.MAX_VALUE;
+    private static final long COUNTING_NOT_STARTED = Long.MAX_VALUE;
 
     /** Topic IDs start at 1, which leaves this key for {@link #firstIndex}. */
-    private static final byte[] FIRST_INDEX_KEY = PendingMessageKeys.totalsKeyOf(0);
+    private static final byte[] FIRST_COUNTED_INDEX_KEY = PendingMessageKeys.totalsKeyOf(0);
 
     private final Map<Integer, Totals> byTopic = new ConcurrentHashMap<>();
     private final Set<Integer> dirtyTopicIds = new HashSet<>();
 
     /** The first log entry whose messages are counted. */
-    private long firstIndex = NOT_STARTED;
+    private long firstIndex = COUNTING_NOT_STARTED;
 
-    private long writtenFirstIndex = NOT_STARTED;
+    private long persistedFirstCountedIndex = COUNTING_NOT_STARTED;
 
     void reload(StateStore store) {
         byTopic.clear();
         dirtyTopicIds.clear();
-        firstIndex = store.get(META, FIRST_INDEX_KEY)
+        firstIndex = store.get(META, FIRST_COUNTED_INDEX_KEY)
                 .map(value -> ByteBuffer.wrap(value).getLong())
-                .orElse(NOT_STARTED);
-        writtenFirstIndex = firstIndex;
+                .orElse(COUNTING_NOT_STARTED);
+        persistedFirstCountedIndex = firstIndex;
         store.scan(META, PendingMessageKeys.totalsKeyOf(1), PendingMessageKeys.totalsKeyOf(-1), (key, value) -> {
             byTopic.put(ByteBuffer.wrap(key).getInt(1), Totals.decode(value));
             return true;
@@ -66,11 +66,11 @@ final class PendingTopicTotals {
     }
 
     void writeChanges(StateStore.Batch batch) {
-        if (firstIndex != writtenFirstIndex) {
-            writtenFirstIndex = firstIndex;
+        if (firstIndex != persistedFirstCountedIndex) {
+            persistedFirstCountedIndex = firstIndex;
             batch.put(
                     META,
-                    FIRST_INDEX_KEY,
+                    FIRST_COUNTED_INDEX_KEY,
                     ByteBuffer.allocate(8).putLong(firstIndex).array());
         }
         for (int topicId : dirtyTopicIds) {

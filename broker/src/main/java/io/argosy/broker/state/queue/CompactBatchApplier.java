@@ -52,44 +52,44 @@ public final class CompactBatchApplier implements CommandApplier {
      * The maximum number of multi-queue log entries whose batches are remembered for deduplication; about 85 bytes
      * each. All replicas must evict at the same limit, so changing it needs a new feature level.
      */
-    private static final int ENTRY_ROWS_MAX = 1 << 17;
+    private static final int MULTI_QUEUE_DEDUP_ROWS_MAX = 1 << 17;
 
     /** The offset recorded for a batch whose ordering keys hash to another queue, so retries are rejected too. */
-    private static final long WRONG_QUEUE_OFFSET = -1;
+    private static final long REJECTED_BATCH_OFFSET_SENTINEL = -1;
 
     private final TopicTable topics;
     private final QueueIndex queues;
-    private final PendingMessageTable pending;
+    private final PendingMessageTable pendingTable;
     private final FeatureLevel features;
     private ProducerSequenceStore producers;
 
     private final ProtoMessageValidator validator = new ProtoMessageValidator();
 
-    private final StoredMessageCounters stored = new StoredMessageCounters();
+    private final StoredMessageCounters storedMessageCounters = new StoredMessageCounters();
 
     public CompactBatchApplier(
             StateStore store,
             TopicTable topics,
             QueueIndex queues,
-            PendingMessageTable pending,
+            PendingMessageTable pendingTable,
             FeatureLevel features) {
-        this.pending = pending;
+        this.pendingTable = pendingTable;
         this.topics = topics;
         this.queues = queues;
         this.features = features;
         topics.onRestore((topicId, renamed, entryTimeMillis) -> onTopicRestored(topicId, renamed));
         this.producers = new ProducerSequenceStore(
-                store, new ProducerSequenceTable(DEDUP_WINDOW_MILLIS, SEQUENCE_ROWS_MAX), ENTRY_ROWS_MAX);
+                store, new ProducerSequenceTable(DEDUP_WINDOW_MILLIS, SEQUENCE_ROWS_MAX), MULTI_QUEUE_DEDUP_ROWS_MAX);
     }
 
     @Override
     public void reload(StateStore store) {
-        producers = new ProducerSequenceStore(store, producers.sequences().emptyCopy(), ENTRY_ROWS_MAX);
+        producers = new ProducerSequenceStore(store, producers.sequences().emptyCopy(), MULTI_QUEUE_DEDUP_ROWS_MAX);
     }
 
     /** Returns the counters of stored messages, which any thread may read. */
-    public StoredMessageCounters stored() {
-        return stored;
+    public StoredMessageCounters storedMessageCounters() {
+        return storedMessageCounters;
     }
 
     @Override
@@ -129,7 +129,7 @@ public final class CompactBatchApplier implements CommandApplier {
         int waited = 0;
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
-            if (i == batch.count() || !pending.markEnqueued(release.firstTicket() + i, entryTimeMillis)) {
+            if (i == batch.count() || !pendingTable.markEnqueued(release.firstTicket() + i, entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
                     int sizeBytes = EntryShares.bytesAttributedToMessages(entryBytes, batch, i - first);
                     queues.append(
@@ -166,10 +166,11 @@ public final class CompactBatchApplier implements CommandApplier {
                 ? storePending(logIndex, entryBytes, hold.get(), entryTimeMillis)
                 : append(topic.get(), logIndex, entryBytes, batch, entryTimeMillis);
         if (batch.producerId() != 0) {
-            long idCounter = features.isOn(Feature.DEDUPLICATION_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
+            long idCounter =
+                    features.isOn(Feature.DEDUPLICATION_BY_ID) ? newestMessageIdCounter(batch, row) : ID_UNKNOWN;
             producers.recordBatch(logIndex, batch, idCounter, base, entryTimeMillis);
         }
-        return outcome(base);
+        return outcomeForBaseOffset(base);
     }
 
     private MultiQueuePublishOutcome storeAll(
@@ -200,13 +201,13 @@ public final class CompactBatchApplier implements CommandApplier {
             queues.countUnindexedEntry(topic.topicId(), logIndex, sizeBytes);
             return duplicateOutcome(batch, row);
         }
-        stored.add(batch.count(), batch.sizeBytes());
+        storedMessageCounters.add(batch.count(), batch.sizeBytes());
         TagHashes inBatch = tagHashes(batch);
         TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
         long base = queues.appendMultiQueuePart(
                 topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, sizeBytes);
         if (batch.producerId() != 0) {
-            producers.recordMultiQueueBatch(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
+            producers.recordMultiQueueBatch(logIndex, batch, newestMessageIdCounter(batch, row), base, entryTimeMillis);
         }
         return new PublishOutcome.Stored(base);
     }
@@ -224,7 +225,7 @@ public final class CompactBatchApplier implements CommandApplier {
 
     private PublishOutcome duplicateOutcome(CompactBatch batch, int row) {
         return batch.sequence() == producers.sequences().sequence(row)
-                ? outcome(producers.sequences().baseOffset(row))
+                ? outcomeForBaseOffset(producers.sequences().baseOffset(row))
                 : new PublishOutcome.Superseded();
     }
 
@@ -236,22 +237,26 @@ public final class CompactBatchApplier implements CommandApplier {
 
     private long storePending(long logIndex, int entryBytes, StorePendingBatch command, long entryTimeMillis) {
         queues.countUnindexedEntry(command.batch().topicId(), logIndex, entryBytes);
-        pending.addPending(logIndex, PendingMessageBatch.of(command), entryTimeMillis);
+        pendingTable.addPending(logIndex, PendingMessageBatch.of(command), entryTimeMillis);
         return PendingMessage.ticket(logIndex, 0);
     }
 
-    private static PublishOutcome outcome(long base) {
-        return base == WRONG_QUEUE_OFFSET ? new PublishOutcome.WrongQueue() : new PublishOutcome.Stored(base);
+    private static PublishOutcome outcomeForBaseOffset(long base) {
+        return base == REJECTED_BATCH_OFFSET_SENTINEL
+                ? new PublishOutcome.WrongQueue()
+                : new PublishOutcome.Stored(base);
     }
 
     private long append(TopicView topic, long logIndex, int entryBytes, CompactBatch batch, long entryTimeMillis) {
-        TagHashes groups = batch.hasMessageGroups() ? hashes(batch, ProtoMessageValidator::groupHash) : TagHashes.NONE;
+        TagHashes groups = batch.hasMessageGroups()
+                ? hashEachMessage(batch, ProtoMessageValidator::messageGroupHash)
+                : TagHashes.NONE;
         for (int i = 0; batch.hasMessageGroups() && i < batch.count(); i++) {
             if (!topic.isFifo() || topic.queueOfMessageGroup(groups.tagHash(i)) != batch.queueId()) {
-                return WRONG_QUEUE_OFFSET;
+                return REJECTED_BATCH_OFFSET_SENTINEL;
             }
         }
-        stored.add(batch.count(), batch.sizeBytes());
+        storedMessageCounters.add(batch.count(), batch.sizeBytes());
         return queues.append(
                 topic,
                 batch.queueId(),
@@ -265,10 +270,10 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private TagHashes tagHashes(CompactBatch batch) {
-        return hashes(batch, ProtoMessageValidator::tagHash);
+        return hashEachMessage(batch, ProtoMessageValidator::tagHash);
     }
 
-    private TagHashes hashes(CompactBatch batch, ToIntFunction<ProtoMessageValidator> hash) {
+    private TagHashes hashEachMessage(CompactBatch batch, ToIntFunction<ProtoMessageValidator> hash) {
         if (!batch.hasAttributes()) {
             return TagHashes.NONE;
         }
@@ -293,7 +298,7 @@ public final class CompactBatchApplier implements CommandApplier {
      * that the producer increments.) The result is the batch's own counter, unless a newer one is already recorded.
      * That can happen if the producer first built the batch for another queue.
      */
-    private int newestId(CompactBatch batch, int row) {
+    private int newestMessageIdCounter(CompactBatch batch, int row) {
         ProducerSequenceTable sequences = producers.sequences();
         boolean older = row >= 0 && sequences.messageIdCounter(row) != ID_UNKNOWN && !hasNewerMessageIds(batch, row);
         return older ? (int) sequences.messageIdCounter(row) : batch.messageIdCounter();

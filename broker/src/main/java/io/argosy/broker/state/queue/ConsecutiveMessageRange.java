@@ -39,21 +39,28 @@ public final class ConsecutiveMessageRange {
     private static final int TAGS_POSITION = 22;
 
     // Unlike a ByteBuffer, these views allocate nothing. After a trim, ranges of every queue are decoded.
-    private static final VarHandle CHAR = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.BIG_ENDIAN);
-    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
-    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle CHAR_HANDLE =
+            MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle INT_HANDLE = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle LONG_HANDLE =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final long baseOffset;
-    private final long baseBytes;
+    private final long queueBytesBeforeBaseOffset;
     private final byte[] encodedRow;
-    private final int skippedCount;
+    private final int skippedLeadingMessages;
     private final int count;
 
-    private ConsecutiveMessageRange(long baseOffset, long baseBytes, byte[] encodedRow, int skippedCount, int count) {
+    private ConsecutiveMessageRange(
+            long baseOffset,
+            long queueBytesBeforeBaseOffset,
+            byte[] encodedRow,
+            int skippedLeadingMessages,
+            int count) {
         this.baseOffset = baseOffset;
-        this.baseBytes = baseBytes;
+        this.queueBytesBeforeBaseOffset = queueBytesBeforeBaseOffset;
         this.encodedRow = encodedRow;
-        this.skippedCount = skippedCount;
+        this.skippedLeadingMessages = skippedLeadingMessages;
         this.count = count;
     }
 
@@ -126,7 +133,7 @@ public final class ConsecutiveMessageRange {
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
         requireRangeAt(bytes, position);
-        int length = hashesEnd(bytes, position);
+        int length = hashesEndPosition(bytes, position);
         if ((bytes[position] & HAS_SIZE_FLAG) != 0) {
             length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
         }
@@ -134,9 +141,9 @@ public final class ConsecutiveMessageRange {
     }
 
     /** Returns the length of the encoded range at the given position, up to the end of its hashes. */
-    private static int hashesEnd(byte[] bytes, int position) {
+    private static int hashesEndPosition(byte[] bytes, int position) {
         int forms = bytes[position + 1];
-        int count = (char) CHAR.get(bytes, position + 12);
+        int count = (char) CHAR_HANDLE.get(bytes, position + 12);
         return TAGS_POSITION + 4 * (hashCount(forms & 0xf, count) + hashCount(forms >> 4, count));
     }
 
@@ -169,18 +176,18 @@ public final class ConsecutiveMessageRange {
     /**
      * Decodes an array that holds exactly one range.
      *
-     * @param previousEndBytes the {@link #endBytes} of the previous range in the row; 0 for the first range
+     * @param previousEndBytes the {@link #cumulativeBytesAtEnd} of the previous range in the row; 0 for the first range
      */
     static ConsecutiveMessageRange decode(long baseOffset, long previousEndBytes, byte[] value) {
         requireRangeAt(value, 0);
         long baseBytes = (value[0] & HAS_BYTES_BEFORE_FLAG) == 0
                 ? previousEndBytes
-                : (long) LONG.get(value, value.length - Long.BYTES);
-        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, (char) CHAR.get(value, 12));
+                : (long) LONG_HANDLE.get(value, value.length - Long.BYTES);
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, (char) CHAR_HANDLE.get(value, 12));
     }
 
     public long logIndex() {
-        return (long) LONG.get(encodedRow, 2);
+        return (long) LONG_HANDLE.get(encodedRow, 2);
     }
 
     /** Returns whether the log entry that holds these messages also holds batches for other queues. */
@@ -190,7 +197,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the zero-based position of this range's first message among all messages of its log entry. */
     public int firstOrdinal() {
-        return (char) CHAR.get(encodedRow, 10) + skippedCount;
+        return (char) CHAR_HANDLE.get(encodedRow, 10) + skippedLeadingMessages;
     }
 
     public int count() {
@@ -199,7 +206,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the queue offset of the first message. */
     public long baseOffset() {
-        return baseOffset + skippedCount;
+        return baseOffset + skippedLeadingMessages;
     }
 
     /** Returns the queue offset after the last message. */
@@ -214,34 +221,34 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the bytes of log that these messages take. */
     public long sizeBytes() {
-        return endBytes() - bytesBefore();
+        return cumulativeBytesAtEnd() - cumulativeBytesAtStart();
     }
 
     /** Returns the total size of all earlier messages of the queue, including deleted ones. */
-    public long bytesBefore() {
-        return bytesUpTo(skippedCount);
+    public long cumulativeBytesAtStart() {
+        return bytesUpTo(skippedLeadingMessages);
     }
 
     /** Returns the total size of all messages of the queue below {@link #endOffset}, including deleted ones. */
-    long endBytes() {
-        return bytesUpTo(skippedCount + count);
+    long cumulativeBytesAtEnd() {
+        return bytesUpTo(skippedLeadingMessages + count);
     }
 
     /** The index has only the size of a whole range, so each of its messages counts with the average size. */
     private long bytesUpTo(int messages) {
         if (!hasSize()) {
-            return baseBytes;
+            return queueBytesBeforeBaseOffset;
         }
-        int position = hashesEnd(encodedRow, 0);
+        int position = hashesEndPosition(encodedRow, 0);
         long size = encodedRow[position] < 0
-                ? (int) INT.get(encodedRow, position) & Integer.MAX_VALUE
-                : (char) CHAR.get(encodedRow, position);
-        return baseBytes + size * messages / (char) CHAR.get(encodedRow, 12);
+                ? (int) INT_HANDLE.get(encodedRow, position) & Integer.MAX_VALUE
+                : (char) CHAR_HANDLE.get(encodedRow, position);
+        return queueBytesBeforeBaseOffset + size * messages / (char) CHAR_HANDLE.get(encodedRow, 12);
     }
 
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
     public long timestampMillis() {
-        return (long) LONG.get(encodedRow, 14);
+        return (long) LONG_HANDLE.get(encodedRow, 14);
     }
 
     /** Returns the tag hash ({@code BytesHash#ofTag}) of the i-th message in this range, or 0 if it has no tag. */
@@ -250,16 +257,16 @@ public final class ConsecutiveMessageRange {
     }
 
     /** Returns the message group hash of the i-th message in this range, or 0 if it has none. */
-    public int groupHash(int i) {
-        int tags = hashCount(encodedRow[1] & 0xf, (char) CHAR.get(encodedRow, 12));
+    public int messageGroupHash(int i) {
+        int tags = hashCount(encodedRow[1] & 0xf, (char) CHAR_HANDLE.get(encodedRow, 12));
         return hash(encodedRow[1] >> 4, TAGS_POSITION + 4 * tags, i);
     }
 
     private int hash(int form, int position, int i) {
         return switch (form) {
             case 0 -> 0;
-            case 1 -> (int) INT.get(encodedRow, position);
-            default -> (int) INT.get(encodedRow, position + 4 * (skippedCount + i));
+            case 1 -> (int) INT_HANDLE.get(encodedRow, position);
+            default -> (int) INT_HANDLE.get(encodedRow, position + 4 * (skippedLeadingMessages + i));
         };
     }
 
@@ -271,7 +278,7 @@ public final class ConsecutiveMessageRange {
             throw new IllegalArgumentException("nothing of " + this + " between " + fromOffset + " and " + toOffset);
         }
         return new ConsecutiveMessageRange(
-                baseOffset, baseBytes, encodedRow, (int) (from - baseOffset), (int) (to - from));
+                baseOffset, queueBytesBeforeBaseOffset, encodedRow, (int) (from - baseOffset), (int) (to - from));
     }
 
     @Override

@@ -32,8 +32,8 @@ final class DedupKeyIterator {
         this.ordinal = first;
         this.position = position;
         long topicSalt = BytesHash.mix(topicId);
-        this.highSeed = batch.clientHashHigh() ^ topicSalt;
-        this.lowSeed = batch.clientHashLow() ^ topicSalt;
+        this.highSeed = batch.clientHashHighBits() ^ topicSalt;
+        this.lowSeed = batch.clientHashLowBits() ^ topicSalt;
     }
 
     static DedupKeyIterator of(PublishBatch batch) {
@@ -60,7 +60,7 @@ final class DedupKeyIterator {
 
     void next() {
         int length = batch.messageLength(ordinal++);
-        long id = SystemPropertyReader.messageIdOf(bytes, position, length);
+        long id = SystemPropertyReader.packedMessageIdRangeOf(bytes, position, length);
         position += length;
         int idPosition = (int) (id >> 32);
         int idLength = id == SystemPropertyReader.ABSENT ? 0 : (int) id;

@@ -5,7 +5,7 @@ import java.util.Arrays;
 /**
  * Remembers recently published message ids, to detect duplicates (D15). Each id is kept as a 128-bit hash with the
  * message's queue and offset. Ids are evicted one log entry at a time, when the entry is too old or more than
- * {@code idsMax} messages are remembered. The contents depend only on the log, so they are the same on all replicas.
+ * {@code messageIdsMax} messages are remembered. The contents depend only on the log, so they are the same on all replicas.
  * Applier thread only.
  *
  * <p>The ids are stored as numbered records in fixed-size arrays (chunks) in log order, so memory use follows the
@@ -23,7 +23,7 @@ final class DeduplicationWindow {
     private static final Chunk NO_CHUNK = new Chunk(0);
 
     private final long windowMillis;
-    private final int idsMax;
+    private final int messageIdsMax;
 
     // A ring of fixed-size chunks that store the message id records. Record n is in chunks[(n >>> CHUNK_BITS) &
     // (chunks.length - 1)].
@@ -33,20 +33,20 @@ final class DeduplicationWindow {
 
     private final LogEntryRing entries = new LogEntryRing();
     private long totalMessageCount;
-    private long evictedEntries;
+    private long evictedEntryCount;
 
     private int[] hashTable = new int[HASH_TABLE_SIZE_MIN];
 
-    private int foundQueueId;
-    private long foundOffset;
+    private int lastMatchQueueId;
+    private long lastMatchOffset;
 
-    DeduplicationWindow(long windowMillis, int idsMax) {
+    DeduplicationWindow(long windowMillis, int messageIdsMax) {
         this.windowMillis = windowMillis;
-        this.idsMax = idsMax;
+        this.messageIdsMax = messageIdsMax;
     }
 
     DeduplicationWindow emptyCopy() {
-        return new DeduplicationWindow(windowMillis, idsMax);
+        return new DeduplicationWindow(windowMillis, messageIdsMax);
     }
 
     /** Forgets the message ids of all log entries that are older than the deduplication period at the given time. */
@@ -56,7 +56,7 @@ final class DeduplicationWindow {
         }
     }
 
-    /** Looks up a 128-bit id hash. On a hit, {@link #foundQueueId} and {@link #foundOffset} locate the original. */
+    /** Looks up a 128-bit id hash. On a hit, {@link #lastMatchQueueId} and {@link #lastMatchOffset} locate the original. */
     boolean find(long high, long low) {
         int mask = hashTable.length - 1;
         for (int slot = (int) low & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
@@ -64,20 +64,20 @@ final class DeduplicationWindow {
             Chunk chunk = chunkOf(record);
             int at = record & (RECORDS_PER_CHUNK - 1);
             if (chunk.hashLow[at] == low && chunk.hashHigh[at] == high) {
-                foundQueueId = chunk.queueId[at];
-                foundOffset = chunk.offset[at];
+                lastMatchQueueId = chunk.queueId[at];
+                lastMatchOffset = chunk.offset[at];
                 return true;
             }
         }
         return false;
     }
 
-    int foundQueueId() {
-        return foundQueueId;
+    int lastMatchQueueId() {
+        return lastMatchQueueId;
     }
 
-    long foundOffset() {
-        return foundOffset;
+    long lastMatchOffset() {
+        return lastMatchOffset;
     }
 
     /** Remembers a new message id's hash. Call {@link #finishLogEntry} after adding all ids of a log entry. */
@@ -96,7 +96,7 @@ final class DeduplicationWindow {
         if (recordCount * 2 > hashTable.length) {
             rehash(hashTable.length * 2);
         } else {
-            addToTable(record, low);
+            addToHashTable(record, low);
         }
     }
 
@@ -111,7 +111,7 @@ final class DeduplicationWindow {
     void finishLogEntry(long timeMillis, int messageCount, int added) {
         entries.add(timeMillis, messageCount, added);
         totalMessageCount += messageCount;
-        while (totalMessageCount > idsMax) {
+        while (totalMessageCount > messageIdsMax) {
             evictFirstEntry();
         }
     }
@@ -121,8 +121,8 @@ final class DeduplicationWindow {
     }
 
     /** Returns the number of log entries evicted since startup. Entries are evicted in log order. */
-    long evictedEntries() {
-        return evictedEntries;
+    long evictedEntryCount() {
+        return evictedEntryCount;
     }
 
     private void evictFirstEntry() {
@@ -131,7 +131,7 @@ final class DeduplicationWindow {
             evictFirstRecord();
         }
         entries.removeFirst();
-        evictedEntries++;
+        evictedEntryCount++;
         if (hashTable.length > HASH_TABLE_SIZE_MIN && recordCount * 16 < hashTable.length) {
             rehash(hashTable.length / 4);
         }
@@ -141,7 +141,7 @@ final class DeduplicationWindow {
         int record = firstRecord;
         Chunk chunk = chunkOf(record);
         int at = record & (RECORDS_PER_CHUNK - 1);
-        removeFromTable(record, chunk.hashLow[at]);
+        removeFromHashTable(record, chunk.hashLow[at]);
         firstRecord = (record + 1) & RECORD_NUMBER_MASK;
         recordCount--;
         if (at == RECORDS_PER_CHUNK - 1) {
@@ -198,7 +198,7 @@ final class DeduplicationWindow {
 
     // The following methods manage the hash table, which uses linear probing and is at most half full.
 
-    private void addToTable(int record, long low) {
+    private void addToHashTable(int record, long low) {
         int mask = hashTable.length - 1;
         int slot = (int) low & mask;
         while (hashTable[slot] != 0) {
@@ -208,7 +208,7 @@ final class DeduplicationWindow {
     }
 
     /** Shifts later records back into the freed slot, so that linear probing still finds them. */
-    private void removeFromTable(int record, long low) {
+    private void removeFromHashTable(int record, long low) {
         int mask = hashTable.length - 1;
         int gap = (int) low & mask;
         while (hashTable[gap] != record + 1) {
@@ -229,7 +229,7 @@ final class DeduplicationWindow {
         hashTable = new int[length];
         for (int i = 0; i < recordCount; i++) {
             int record = (firstRecord + i) & RECORD_NUMBER_MASK;
-            addToTable(record, chunkOf(record).hashLow[record & (RECORDS_PER_CHUNK - 1)]);
+            addToHashTable(record, chunkOf(record).hashLow[record & (RECORDS_PER_CHUNK - 1)]);
         }
     }
 

@@ -47,7 +47,7 @@ final class ExpiryFloors {
     }
 
     /** Records the effect of the last trim. Call it before the topic's retention period changes. */
-    void record(TopicView topic, long trimMillis) {
+    void recordLastTrim(TopicView topic, long trimMillis) {
         long retainedSinceMillis = retainedSince(topic, trimMillis);
         byTopicId.put(topic.topicId(), new Floor(trimMillis, retainedSinceMillis));
         writes.put(

@@ -153,14 +153,14 @@ public final class MessageEntry {
     }
 
     /** Returns the event that appends the messages to their queue; empty for an ordinary send or pending messages. */
-    public Optional<Cause> cause() {
+    public Optional<Cause> enqueueCause() {
         return kind == Kind.RELEASE_COMPACT
                 ? Optional.of(ReleasePendingBatch.decode(command.bytes()).cause())
-                : storedCause();
+                : enqueueCauseUnlessCompact();
     }
 
-    /** Like {@link #cause}, but omits the cause of a compact batch, which is costly to build and acknowledges nothing. */
-    public Optional<Cause> storedCause() {
+    /** Like {@link #enqueueCause}, but omits the cause of a compact batch, which is costly to build and acknowledges nothing. */
+    public Optional<Cause> enqueueCauseUnlessCompact() {
         return kind == Kind.RELEASE
                 ? Optional.of(ConditionalEnqueue.decode(command.bytes()).cause())
                 : Optional.empty();

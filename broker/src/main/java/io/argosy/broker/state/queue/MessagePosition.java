@@ -3,12 +3,17 @@ package io.argosy.broker.state.queue;
 /**
  * What the queue index records about one message. It never changes, because topic IDs and offsets are never reused.
  *
- * @param rowOffset the first offset of the index row that holds the message
- * @param bytesBefore see {@link ConsecutiveMessageRange#bytesBefore}
+ * @param indexRowBaseOffset the first offset of the index row that holds the message
+ * @param queueBytesBefore see {@link ConsecutiveMessageRange#cumulativeBytesAtStart}
  * @param hasSize see {@link ConsecutiveMessageRange#hasSize}
  */
 public record MessagePosition(
-        long offset, long rowOffset, long logIndex, long timestampMillis, long bytesBefore, boolean hasSize) {
+        long offset,
+        long indexRowBaseOffset,
+        long logIndex,
+        long timestampMillis,
+        long queueBytesBefore,
+        boolean hasSize) {
 
     /** Returns the position of the range's first message. */
     static MessagePosition of(QueueIndexRow row, ConsecutiveMessageRange range) {
@@ -17,7 +22,7 @@ public record MessagePosition(
                 row.baseOffset(),
                 range.logIndex(),
                 range.timestampMillis(),
-                range.bytesBefore(),
+                range.cumulativeBytesAtStart(),
                 range.hasSize());
     }
 }

@@ -31,14 +31,14 @@ import java.util.Map;
 final class ProducerSequenceStore {
 
     private static final int KEY_BYTES = 16;
-    private static final int VERSION_1_BYTES = 33;
-    private static final int VERSION_2_BYTES = 37;
+    private static final int VERSION_1_ROW_BYTES = 33;
+    private static final int VERSION_2_ROW_BYTES = 37;
     private static final int LOG_INDEX_POSITION = 25;
 
     private static final int ENTRY_PREFIX_BYTES = KEY_BYTES + 1;
     private static final byte ENTRY_VERSION = 1;
     private static final int ENTRY_HEADER_BYTES = 13;
-    private static final int ENTRY_BATCH_BYTES = 32;
+    private static final int ENTRY_ROW_BYTES_PER_BATCH = 32;
 
     private record SingleBatchRow(ByteBuffer key, ByteBuffer value) {
         long logIndex() {
@@ -47,25 +47,25 @@ final class ProducerSequenceStore {
     }
 
     private final ProducerSequenceTable sequences;
-    private final int entryRowsMax;
+    private final int multiQueueRowsMax;
 
     /**
      * Reference counts of stored deduplication rows, by log index. All batches of a multi-queue log entry share one
      * such row. Each batch holds a reference until its producer writes a newer batch to the same queue, or until it is
      * evicted. The row is deleted when the count reaches 0.
      */
-    private final Map<Long, int[]> refCounts = new HashMap<>();
+    private final Map<Long, int[]> rowRefCountsByLogIndex = new HashMap<>();
 
     /** The store writes that have accumulated while the current batch of log entries is applied, in order. */
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.PRODUCERS);
 
     /** The row being built for the current multi-queue entry, with the deduplication data of all its batches. */
-    private ByteBuffer entryRow = ByteBuffer.allocate(1024);
+    private ByteBuffer multiQueueRowBuffer = ByteBuffer.allocate(1024);
 
     /** Loads the rows into the empty table in log order, so that all replicas evict them in the same order. */
-    ProducerSequenceStore(StateStore store, ProducerSequenceTable sequences, int entryRowsMax) {
+    ProducerSequenceStore(StateStore store, ProducerSequenceTable sequences, int multiQueueRowsMax) {
         this.sequences = sequences;
-        this.entryRowsMax = entryRowsMax;
+        this.multiQueueRowsMax = multiQueueRowsMax;
         Deque<SingleBatchRow> singles = loadSingleBatchRows(store);
         store.scan(Family.PRODUCERS, entryKey(0), entryKey(Long.MAX_VALUE), (key, value) -> {
             long logIndex = ByteBuffer.wrap(key).getLong(ENTRY_PREFIX_BYTES);
@@ -81,8 +81,8 @@ final class ProducerSequenceStore {
     private static Deque<SingleBatchRow> loadSingleBatchRows(StateStore store) {
         List<SingleBatchRow> rows = new ArrayList<>();
         store.scan(Family.PRODUCERS, new byte[0], entryKey(0), (key, value) -> {
-            if (!(value.length == VERSION_1_BYTES && value[0] == 1)
-                    && !(value.length == VERSION_2_BYTES && value[0] == 2)) {
+            if (!(value.length == VERSION_1_ROW_BYTES && value[0] == 1)
+                    && !(value.length == VERSION_2_ROW_BYTES && value[0] == 2)) {
                 throw unknownLayoutError();
             }
             rows.add(new SingleBatchRow(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
@@ -102,7 +102,7 @@ final class ProducerSequenceStore {
                 row.key.getInt(8),
                 row.key.getInt(12),
                 row.value.getLong(9),
-                row.value.get(0) == 1 ? ProducerSequenceTable.ID_UNKNOWN : row.value.getInt(VERSION_1_BYTES),
+                row.value.get(0) == 1 ? ProducerSequenceTable.ID_UNKNOWN : row.value.getInt(VERSION_1_ROW_BYTES),
                 row.value.getLong(17),
                 row.value.getLong(1),
                 ProducerSequenceTable.NO_ENTRY_ROW);
@@ -138,7 +138,7 @@ final class ProducerSequenceStore {
     void recordBatch(long logIndex, CompactBatch batch, long idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, ProducerSequenceTable.NO_ENTRY_ROW);
         boolean withId = idCounter != ProducerSequenceTable.ID_UNKNOWN;
-        ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_BYTES : VERSION_1_BYTES)
+        ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_ROW_BYTES : VERSION_1_ROW_BYTES)
                 .put((byte) (withId ? 2 : 1))
                 .putLong(timeMillis)
                 .putLong(batch.sequence())
@@ -154,13 +154,15 @@ final class ProducerSequenceStore {
     /** Records the batch as its producer's latest for its queue. Call {@link #finishLogEntry} after the last. */
     void recordMultiQueueBatch(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, logIndex);
-        if (entryRow.remaining() < ENTRY_HEADER_BYTES + ENTRY_BATCH_BYTES) {
-            entryRow = ByteBuffer.allocate(2 * entryRow.capacity()).put(entryRow.flip());
+        if (multiQueueRowBuffer.remaining() < ENTRY_HEADER_BYTES + ENTRY_ROW_BYTES_PER_BATCH) {
+            multiQueueRowBuffer =
+                    ByteBuffer.allocate(2 * multiQueueRowBuffer.capacity()).put(multiQueueRowBuffer.flip());
         }
-        if (entryRow.position() == 0) {
-            entryRow.put(ENTRY_VERSION).putLong(timeMillis).putInt(batch.topicId());
+        if (multiQueueRowBuffer.position() == 0) {
+            multiQueueRowBuffer.put(ENTRY_VERSION).putLong(timeMillis).putInt(batch.topicId());
         }
-        entryRow.putLong(batch.producerId())
+        multiQueueRowBuffer
+                .putLong(batch.producerId())
                 .putInt(batch.queueId())
                 .putLong(batch.sequence())
                 .putLong(base)
@@ -168,9 +170,9 @@ final class ProducerSequenceStore {
     }
 
     void finishLogEntry(long logIndex, long timeMillis) {
-        if (entryRow.position() > 0) {
-            writes.put(entryKey(logIndex), Arrays.copyOf(entryRow.array(), entryRow.position()));
-            entryRow.clear();
+        if (multiQueueRowBuffer.position() > 0) {
+            writes.put(entryKey(logIndex), Arrays.copyOf(multiQueueRowBuffer.array(), multiQueueRowBuffer.position()));
+            multiQueueRowBuffer.clear();
             evictOldRows(timeMillis);
         }
     }
@@ -197,14 +199,14 @@ final class ProducerSequenceStore {
             long entry) {
         boolean isSingle = entry == ProducerSequenceTable.NO_ENTRY_ROW;
         if (!isSingle) {
-            refCounts.computeIfAbsent(entry, first -> new int[1])[0]++;
+            rowRefCountsByLogIndex.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
         // The previous batch of this producer and queue no longer needs its stored row, so release that row. This is
         // unnecessary if the old and the new batch each have a row to themselves: the new row then overwrites the old
         // one.
         if (old >= 0 && !(isSingle && sequences.entryRowLogIndex(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
-            release(old);
+            releaseStoredRow(old);
         }
         sequences.setEntryRowLogIndex(
                 sequences.put(producer, topicId, queueId, sequence, idCounter, base, timeMillis), entry);
@@ -216,11 +218,11 @@ final class ProducerSequenceStore {
      * the forgotten ones back.
      */
     void evictOldRows(long nowMillis) {
-        while (refCounts.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
+        while (rowRefCountsByLogIndex.size() > multiQueueRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
             int row = sequences.oldestRow();
             long entry = sequences.entryRowLogIndex(row);
             evict(row);
-            while (refCounts.containsKey(entry)) {
+            while (rowRefCountsByLogIndex.containsKey(entry)) {
                 evict(sequences.oldestRow());
             }
         }
@@ -234,17 +236,17 @@ final class ProducerSequenceStore {
      * message ID counter also meets it, because the batches of such an entry always have a counter.
      */
     void evict(int row) {
-        release(row);
+        releaseStoredRow(row);
         sequences.evict(row);
     }
 
-    private void release(int row) {
+    private void releaseStoredRow(int row) {
         long entry = sequences.entryRowLogIndex(row);
-        int[] count = refCounts.get(entry);
+        int[] count = rowRefCountsByLogIndex.get(entry);
         if (count == null) {
-            writes.delete(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)));
+            writes.delete(key(sequences.producerId(row), sequences.topicId(row), sequences.queueId(row)));
         } else if (--count[0] == 0) {
-            refCounts.remove(entry);
+            rowRefCountsByLogIndex.remove(entry);
             writes.delete(entryKey(entry));
         }
     }

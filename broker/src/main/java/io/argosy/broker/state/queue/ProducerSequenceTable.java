@@ -21,7 +21,7 @@ final class ProducerSequenceTable {
      */
     static final long NO_ENTRY_ROW = 0;
 
-    private static final int NONE = -1;
+    private static final int NO_ROW = -1;
     private static final int ROWS_MIN = 64;
 
     private final long dedupWindowMillis;
@@ -38,11 +38,11 @@ final class ProducerSequenceTable {
     private int[] olderRowLinks = new int[ROWS_MIN];
     private int[] newerRowLinks = new int[ROWS_MIN];
 
-    private int oldestRow = NONE;
-    private int newestRow = NONE;
+    private int oldestRow = NO_ROW;
+    private int newestRow = NO_ROW;
 
     /** The head of the list of free rows, linked through {@link #olderRowLinks}. */
-    private int freeListHead = NONE;
+    private int freeListHead = NO_ROW;
 
     private int rowsUsed;
     private int size;
@@ -72,10 +72,10 @@ final class ProducerSequenceTable {
                 return row;
             }
         }
-        return NONE;
+        return NO_ROW;
     }
 
-    long producer(int row) {
+    long producerId(int row) {
         return producerIds[row];
     }
 
@@ -120,7 +120,7 @@ final class ProducerSequenceTable {
     /** Inserts or updates a row, makes it the last to be evicted, and returns its number. */
     int put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
         int row = find(producer, topicId, queueId);
-        if (row == NONE) {
+        if (row == NO_ROW) {
             row = newRow();
             producerIds[row] = producer;
             topicIds[row] = topicId;
@@ -135,8 +135,8 @@ final class ProducerSequenceTable {
         baseOffsets[row] = baseOffset;
         timesMillis[row] = timeMillis;
         olderRowLinks[row] = newestRow;
-        newerRowLinks[row] = NONE;
-        if (newestRow == NONE) {
+        newerRowLinks[row] = NO_ROW;
+        if (newestRow == NO_ROW) {
             oldestRow = row;
         } else {
             newerRowLinks[newestRow] = row;
@@ -149,12 +149,12 @@ final class ProducerSequenceTable {
     int nextToEvict(long nowMillis) {
         return size > rowsMax || (size > 0 && timesMillis[oldestRow] + dedupWindowMillis <= nowMillis)
                 ? oldestRow
-                : NONE;
+                : NO_ROW;
     }
 
     /** Returns the rows of a topic, by scanning all rows. */
     int[] rowsOf(int topicId) {
-        return IntStream.iterate(oldestRow, row -> row != NONE, row -> newerRowLinks[row])
+        return IntStream.iterate(oldestRow, row -> row != NO_ROW, row -> newerRowLinks[row])
                 .filter(row -> topicIds[row] == topicId)
                 .toArray();
     }
@@ -168,7 +168,7 @@ final class ProducerSequenceTable {
     }
 
     private int newRow() {
-        if (freeListHead != NONE) {
+        if (freeListHead != NO_ROW) {
             int row = freeListHead;
             freeListHead = olderRowLinks[row];
             return row;
@@ -191,18 +191,18 @@ final class ProducerSequenceTable {
         olderRowLinks = Arrays.copyOf(olderRowLinks, rows);
         newerRowLinks = Arrays.copyOf(newerRowLinks, rows);
         hashTable = new int[2 * rows];
-        for (int row = oldestRow; row != NONE; row = newerRowLinks[row]) {
+        for (int row = oldestRow; row != NO_ROW; row = newerRowLinks[row]) {
             insert(row);
         }
     }
 
     private void unlink(int row) {
-        if (olderRowLinks[row] == NONE) {
+        if (olderRowLinks[row] == NO_ROW) {
             oldestRow = newerRowLinks[row];
         } else {
             newerRowLinks[olderRowLinks[row]] = newerRowLinks[row];
         }
-        if (newerRowLinks[row] == NONE) {
+        if (newerRowLinks[row] == NO_ROW) {
             newestRow = olderRowLinks[row];
         } else {
             olderRowLinks[newerRowLinks[row]] = olderRowLinks[row];

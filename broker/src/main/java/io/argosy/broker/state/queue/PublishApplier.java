@@ -70,12 +70,12 @@ public final class PublishApplier implements CommandApplier {
     // find persisted IDs that are no longer needed. About once a second, this count is saved together with the newest
     // store key. When the window has evicted that many entries, all keys up to the saved key can be deleted.
     private long entriesSeen;
-    private final ArrayDeque<DedupKeyRange> marks = new ArrayDeque<>();
+    private final ArrayDeque<DedupKeyRange> dedupKeyRanges = new ArrayDeque<>();
 
     private boolean[] duplicateFlags = new boolean[16];
-    private long[] offsets = new long[16];
+    private long[] batchMessageOffsets = new long[16];
 
-    private final StoredMessageCounters stored = new StoredMessageCounters();
+    private final StoredMessageCounters storedMessageCounters = new StoredMessageCounters();
 
     private static final class DedupKeyRange {
         final long firstKey;
@@ -124,7 +124,7 @@ public final class PublishApplier implements CommandApplier {
     public void reload(StateStore store) {
         dedupWindow = dedupWindow.emptyCopy();
         entriesSeen = 0;
-        marks.clear();
+        dedupKeyRanges.clear();
         newMessageIdHashes.clear();
         load(store);
     }
@@ -159,8 +159,8 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /** Returns the counters of stored messages, which any thread may read. */
-    public StoredMessageCounters stored() {
-        return stored;
+    public StoredMessageCounters storedMessageCounters() {
+        return storedMessageCounters;
     }
 
     @Override
@@ -186,7 +186,7 @@ public final class PublishApplier implements CommandApplier {
         long base = queues.nextOffset(topic.get(), batch.queueId());
         int duplicates = findDuplicates(entry.index(), batch, batch.queueId(), base, entryTimeMillis);
         TagHashes groups = topic.get().isFifo() ? TagHashes.ofMessageGroups(batch) : TagHashes.NONE;
-        stored.add(batch.count() - duplicates, payload.remaining());
+        storedMessageCounters.add(batch.count() - duplicates, payload.remaining());
         if (duplicates == 0) {
             queues.append(
                     topic.get(),
@@ -201,7 +201,7 @@ public final class PublishApplier implements CommandApplier {
             return new PublishOutcome.Stored(base);
         }
         appendNonDuplicates(topic.get(), batch, entry, entryTimeMillis, groups);
-        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
+        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
     }
 
     /** Deduplicates and stores pending messages. The result has their tickets, as they have no offsets yet. */
@@ -216,19 +216,19 @@ public final class PublishApplier implements CommandApplier {
         }
         for (int i = 0; i < batch.count(); i++) {
             if (!duplicateFlags[i]) {
-                pendingTable.storeMessageRow(offsets[i], held, i, entryTimeMillis);
+                pendingTable.storeMessageRow(batchMessageOffsets[i], held, i, entryTimeMillis);
             }
         }
-        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
+        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
     }
 
     /**
      * Checks each message of a batch against the recently published ids, and returns the number of duplicates. Fills
      * two arrays with one element per message. {@link #duplicateFlags} says whether the message is a duplicate.
-     * {@link #offsets} holds the message's new offset or, for a duplicate, the offset of the original.
+     * {@link #batchMessageOffsets} holds the message's new offset or, for a duplicate, the offset of the original.
      */
     private int findDuplicates(long logIndex, PublishBatch batch, int queueId, long base, long timeMillis) {
-        if (batch.clientHashHigh() == 0 && batch.clientHashLow() == 0) {
+        if (batch.clientHashHighBits() == 0 && batch.clientHashLowBits() == 0) {
             return 0;
         }
         return findDuplicates(logIndex, DedupKeyIterator.of(batch), queueId, base, timeMillis);
@@ -238,7 +238,7 @@ public final class PublishApplier implements CommandApplier {
         int count = hashes.count();
         if (duplicateFlags.length < count) {
             duplicateFlags = new boolean[count];
-            offsets = new long[count];
+            batchMessageOffsets = new long[count];
         }
         dedupWindow.expire(timeMillis);
         // A dropped duplicate leaves no gap in queue offsets. It does leave a gap in the IDs of delayed and
@@ -255,9 +255,10 @@ public final class PublishApplier implements CommandApplier {
                 // For a duplicate, return the original message's queue offset, or the original's ID if it is delayed or
                 // transactional. Return 0 if only one of the two messages is delayed or transactional, because the
                 // client would mistake an offset for an ID or vice versa.
-                offsets[i] = (dedupWindow.foundQueueId() == PENDING_QUEUE_ID) == (queueId == PENDING_QUEUE_ID)
-                        ? dedupWindow.foundOffset()
-                        : 0;
+                batchMessageOffsets[i] =
+                        (dedupWindow.lastMatchQueueId() == PENDING_QUEUE_ID) == (queueId == PENDING_QUEUE_ID)
+                                ? dedupWindow.lastMatchOffset()
+                                : 0;
                 duplicates++;
             } else {
                 if (byPlace && i > first + added) {
@@ -266,8 +267,8 @@ public final class PublishApplier implements CommandApplier {
                     first = i;
                     added = 0;
                 }
-                offsets[i] = base + first + added;
-                dedupWindow.add(hashes.hashHigh(), hashes.hashLow(), queueId, offsets[i]);
+                batchMessageOffsets[i] = base + first + added;
+                dedupWindow.add(hashes.hashHigh(), hashes.hashLow(), queueId, batchMessageOffsets[i]);
                 newMessageIdHashes.putLong(hashes.hashHigh()).putLong(hashes.hashLow());
                 added++;
             }
@@ -288,7 +289,7 @@ public final class PublishApplier implements CommandApplier {
             for (int left = hashes.count(); left > 0; left--) {
                 hashes.next();
                 if (dedupWindow.find(hashes.hashHigh(), hashes.hashLow())) {
-                    found.add(new MessageLocation(dedupWindow.foundQueueId(), dedupWindow.foundOffset()));
+                    found.add(new MessageLocation(dedupWindow.lastMatchQueueId(), dedupWindow.lastMatchOffset()));
                 }
             }
         }
@@ -328,7 +329,7 @@ public final class PublishApplier implements CommandApplier {
             }
             first += place.messageCount();
         }
-        stored.add(batch.count(), batch.encode().remaining());
+        storedMessageCounters.add(batch.count(), batch.encode().remaining());
         return slots;
     }
 
@@ -361,10 +362,10 @@ public final class PublishApplier implements CommandApplier {
 
     private void extendDedupKeyRange(long key, long timeMillis) {
         entriesSeen++;
-        DedupKeyRange last = marks.peekLast();
+        DedupKeyRange last = dedupKeyRanges.peekLast();
         if (last == null || (last.sinceMillis + DEDUP_KEY_RANGE_MILLIS <= timeMillis && last.lastKey != key)) {
             last = new DedupKeyRange(key, timeMillis);
-            marks.add(last);
+            dedupKeyRanges.add(last);
         }
         last.lastKey = key;
         last.entriesSeenAtEnd = entriesSeen;
@@ -417,10 +418,11 @@ public final class PublishApplier implements CommandApplier {
     private void deleteExpiredDedupRows(StateStore.Batch batch) {
         long from = -1;
         long to = -1;
-        while (marks.size() > 1 && marks.getFirst().entriesSeenAtEnd <= dedupWindow.evictedEntries()) {
-            long first = marks.removeFirst().firstKey;
+        while (dedupKeyRanges.size() > 1
+                && dedupKeyRanges.getFirst().entriesSeenAtEnd <= dedupWindow.evictedEntryCount()) {
+            long first = dedupKeyRanges.removeFirst().firstKey;
             from = from < 0 ? first : from;
-            to = marks.getFirst().firstKey;
+            to = dedupKeyRanges.getFirst().firstKey;
         }
         if (from >= 0) {
             batch.deleteRange(Family.RECENT_IDS, key(from), key(to));

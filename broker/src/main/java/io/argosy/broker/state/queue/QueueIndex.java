@@ -55,10 +55,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private final StateStore store;
     private final TopicTable topics;
-    private final SavedMessageTable saved;
+    private final SavedMessageTable savedMessages;
     private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
 
-    private volatile @Nullable TopicOffsets[] byTopicId = new @Nullable TopicOffsets[16];
+    private volatile @Nullable TopicOffsets[] offsetsByTopicId = new @Nullable TopicOffsets[16];
     private volatile TrimPoint trim;
     private volatile ExpiryFloors expiryFloors;
     private final QueueIndexWriteBuffer.Limits bufferLimits;
@@ -70,17 +70,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.QUEUE_INDEX);
     private QueueIndexWriteBuffer buffer;
     private boolean trimPointChanged;
-    private LongBinaryOperator trimLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
+    private LongBinaryOperator trimIndexLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
 
     /** The applier thread's view. Readers use {@link #trim}, which follows once all messages below are visible. */
     private TrimPoint appliedTrim;
 
     private LongPredicate expirySuspended = millis -> false;
-    private BooleanSupplier exactExpiry = () -> false;
+    private BooleanSupplier exactExpiryEnabled = () -> false;
 
     private int[] dirtyQueues = new int[16];
-    private int dirtyCount;
+    private int dirtyQueueCount;
     private final QueueIndexCleaner cleaner = new QueueIndexCleaner(this::isTrimmed);
 
     /**
@@ -97,7 +97,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     QueueIndex(StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits bufferLimits) {
         this.store = store;
         this.topics = topics;
-        this.saved = new SavedMessageTable(store);
+        this.savedMessages = new SavedMessageTable(store);
         this.bufferLimits = bufferLimits;
         this.buffer = loadWriteBuffer(store, topics, bufferLimits, pendingWrites);
         this.reader = new QueueIndexReader(store, buffer);
@@ -136,7 +136,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      *     index that may be deleted
      */
     public void setTrimLimiter(LongBinaryOperator limit) {
-        trimLimiter = limit;
+        trimIndexLimiter = limit;
     }
 
     /** A component whose replicated state must be updated when retention deletes old log entries (a trim). */
@@ -163,15 +163,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Sets the test for the expiry rules of feature level 17: a trim expires messages as of its own timestamp, and
      * {@link ExpiryFloors} are stored. Call this before the first entry is applied.
      */
-    public void expireExactlyWhen(BooleanSupplier enabled) {
-        exactExpiry = enabled;
+    public void setExactExpiryCondition(BooleanSupplier enabled) {
+        exactExpiryEnabled = enabled;
     }
 
     // The following methods may be called on any thread.
 
     /** Returns the messages that were copied into the state store, so that they survive a trim. */
-    public SavedMessageTable saved() {
-        return saved;
+    public SavedMessageTable savedMessages() {
+        return savedMessages;
     }
 
     /** Returns whether no message expires by age at the given time; see {@link #suspendExpiryWhile}. */
@@ -195,14 +195,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the topic's part of the untrimmed log in bytes; see {@link TopicLogBytes}. Does not block. */
     public long logBytes(int topicId) {
-        return logBytes.of(topicId);
+        return logBytes.bytesOf(topicId);
     }
 
     /**
      * Returns the total size of all messages that the queue ever had. Subtract a message's
-     * {@link ConsecutiveMessageRange#bytesBefore} to get the size of the messages from there on.
+     * {@link ConsecutiveMessageRange#cumulativeBytesAtStart} to get the size of the messages from there on.
      */
-    public long endBytes(int topicId, int queueId) {
+    public long cumulativeQueueBytes(int topicId, int queueId) {
         TopicOffsets cache = offsets(topicId, queueId);
         if (cache == null) {
             return 0;
@@ -218,7 +218,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (cache == null || point.generation == 0) {
             return 0;
         }
-        if (cache.minOffsetGeneration.get(queueId) == point.generation) {
+        if (cache.minOffsetTrimGenerations.get(queueId) == point.generation) {
             return cache.minOffsets.get(queueId);
         }
         long max = maxOffset(topicId, queueId);
@@ -229,7 +229,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
         // messages. Both results are lower bounds of the true minimum, so keep the higher one.
         cache.minOffsets.accumulateAndGet(queueId, found, Math::max);
-        cache.minOffsetGeneration.accumulateAndGet(queueId, point.generation, Math::max);
+        cache.minOffsetTrimGenerations.accumulateAndGet(queueId, point.generation, Math::max);
         return cache.minOffsets.get(queueId);
     }
 
@@ -238,7 +238,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * except for the messages that are saved now, and all messages that are expired at the given time.
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
-        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillisAfter(trim, timeMillis), 0);
+        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryClockAfterTrim(trim, timeMillis), 0);
         long min = minOffset(topicId, queueId);
         long max = maxOffset(topicId, queueId);
         return firstRetainedMessage(topicId, queueId, min, max, then)
@@ -246,7 +246,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .orElse(max);
     }
 
-    private long expiryMillisAfter(TrimPoint previous, long trimMillis) {
+    private long expiryClockAfterTrim(TrimPoint previous, long trimMillis) {
         return expirySuspended.test(trimMillis) ? previous.timeMillis : Math.max(previous.timeMillis, trimMillis);
     }
 
@@ -269,7 +269,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // Cache the values, unless the applier thread has set newer ones in the meantime. The bytes come first, because
         // a known offset tells other threads that both are known.
         cache.visibleCumulativeBytes.compareAndSet(
-                queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endBytes).orElse(0L));
+                queueId,
+                UNKNOWN,
+                last.map(ConsecutiveMessageRange::cumulativeBytesAtEnd).orElse(0L));
         cache.visibleEndOffsets.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
     }
@@ -313,7 +315,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
-        return reader.search(topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
+        return reader.binarySearchOffset(
+                topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
     }
 
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
@@ -346,7 +349,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns the offset of a log entry's message; empty if it was deleted or never appended to this queue. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         long end = maxOffset(topicId, queueId);
-        long from = reader.search(
+        long from = reader.binarySearchOffset(
                 topicId, queueId, minOffset(topicId, queueId), end, range -> range.logIndex() >= logIndex);
         while (from < end) {
             Optional<ConsecutiveMessageRange> located = reader.rangeAtOrAfter(topicId, queueId, from);
@@ -373,7 +376,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                         .isPresent()) {
             return high;
         }
-        return reader.search(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
+        return reader.binarySearchOffset(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
     }
 
     /** Returns the range of retained messages that ends at the offset; empty if there are none. */
@@ -417,7 +420,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (floor >= max) {
             return Optional.empty();
         }
-        RetentionBoundary boundary = boundary(topicId, queueId, point);
+        RetentionBoundary boundary = retentionBoundary(topicId, queueId, point);
         Optional<MessagePosition> previous =
                 cachedFirstMessage(topicId, queueId).filter(first -> first.offset() <= floor);
         if (previous.isPresent() && previous.get().offset() == floor && boundary.retains(previous.get())) {
@@ -426,21 +429,29 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TopicOffsets cache = offsets(topicId, queueId);
         int block = queueId / QUEUES_PER_BLOCK;
         if (cache != null
-                && cache.blockGeneration.getAndAccumulate(block, point.generation, Math::max) < point.generation) {
+                && cache.trimGenerationByQueueBlock.getAndAccumulate(block, point.generation, Math::max)
+                        < point.generation) {
             cacheFirstMessages(cache, topicId, block * QUEUES_PER_BLOCK, point);
             return firstRetainedMessage(topicId, queueId, cache.minOffsets.get(queueId), max, point);
         }
         List<MessagePosition> found = new ArrayList<>(1);
         int[] rowsLeft = {SCANNED_ROWS_MAX};
         reader.scanRows(
-                topicId, queueId, previous.map(MessagePosition::rowOffset).orElse(0L), max, row -> {
+                topicId,
+                queueId,
+                previous.map(MessagePosition::indexRowBaseOffset).orElse(0L),
+                max,
+                row -> {
                     row.firstMatching(floor, max, boundary::retains).ifPresent(found::add);
                     return found.isEmpty() && --rowsLeft[0] > 0;
                 });
         return rowsLeft[0] > 0
                 ? found.stream().findFirst()
                 : reader.readPosition(
-                        topicId, queueId, reader.search(topicId, queueId, floor, max, boundary::retains), max);
+                        topicId,
+                        queueId,
+                        reader.binarySearchOffset(topicId, queueId, floor, max, boundary::retains),
+                        max);
     }
 
     /**
@@ -457,7 +468,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return rows.size() < SCANNED_ROWS_MAX;
         });
         rowsByQueue.forEach((queueId, rows) -> {
-            RetentionBoundary boundary = boundary(topicId, queueId, point);
+            RetentionBoundary boundary = retentionBoundary(topicId, queueId, point);
             long floor = cache.minOffsets.get(queueId);
             long max = maxOffset(topicId, queueId);
             Optional<MessagePosition> first = Optional.empty();
@@ -481,7 +492,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange range) {
-        return !boundary(topicId, queueId, trim).retains(range);
+        return !retentionBoundary(topicId, queueId, trim).retains(range);
     }
 
     /**
@@ -502,9 +513,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
     }
 
-    private RetentionBoundary boundary(int topicId, int queueId, TrimPoint point) {
-        long firstSaved =
-                saved.find(topicId, queueId).map(SavedQueue::firstOffset).orElse(Long.MAX_VALUE);
+    private RetentionBoundary retentionBoundary(int topicId, int queueId, TrimPoint point) {
+        long firstSaved = savedMessages
+                .find(topicId, queueId)
+                .map(SavedQueue::firstOffset)
+                .orElse(Long.MAX_VALUE);
         return new RetentionBoundary(point.logIndex, firstSaved, retainedSinceMillis(topicId, point));
     }
 
@@ -527,8 +540,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             TagHashes groups,
             int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
-        long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
-        saved.onAppended(topic.topicId(), queueId, logIndex);
+        long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
+        savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
         pendingWrites.put(
                 key(topic.topicId(), queueId, base),
@@ -548,11 +561,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             TagHashes tags,
             int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
-        long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
+        long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(
                 logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
         buffer.append(topic.topicId(), queueId, base, bytesBefore, run);
-        saved.onAppended(topic.topicId(), queueId, logIndex);
+        savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         return base;
     }
 
@@ -573,7 +586,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /** Counts a range that has just got its offsets, and returns the total size of the queue's earlier ranges. */
-    private long addBytes(TopicView topic, int queueId, long logIndex, int sizeBytes) {
+    private long getAndAddQueueBytes(TopicView topic, int queueId, long logIndex, int sizeBytes) {
         TopicOffsets cache = offsetsOf(topic);
         long before = cache.nextCumulativeBytes[queueId];
         cache.nextCumulativeBytes[queueId] = before + sizeBytes;
@@ -596,7 +609,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TopicOffsets cache = offsetsOf(topic);
         if (cache.nextOffsets[queueId] == UNKNOWN) {
             cache.nextOffsets[queueId] = maxOffset(topic.topicId(), queueId);
-            cache.nextCumulativeBytes[queueId] = endBytes(topic.topicId(), queueId);
+            cache.nextCumulativeBytes[queueId] = cumulativeQueueBytes(topic.topicId(), queueId);
         }
         return cache.nextOffsets[queueId];
     }
@@ -604,17 +617,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @Override
     public void reload(StateStore source) {
         pendingWrites.clear();
-        dirtyCount = 0;
+        dirtyQueueCount = 0;
         trimPointChanged = false;
-        cleaner.schedulePass();
+        cleaner.scheduleCleanup();
         logBytes.reload(source);
-        saved.reload();
+        savedMessages.reload();
         expiryFloors = new ExpiryFloors(source);
         buffer = loadWriteBuffer(source, topics, bufferLimits, pendingWrites);
         reader = new QueueIndexReader(store, buffer);
         TrimPoint stored = loadTrimPoint(source, trim.generation + 1);
         synchronized (this) {
-            byTopicId = new @Nullable TopicOffsets[16];
+            offsetsByTopicId = new @Nullable TopicOffsets[16];
         }
         trim = stored;
         appliedTrim = stored;
@@ -633,10 +646,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             save.queues().stream()
                     .filter(part -> topics.topicIncludingDeleted(part.topicId()).isPresent())
                     .forEach(part -> countUnindexedEntry(part.topicId(), entry.index(), part.sizeBytes()));
-            return saved.save(save, appliedTrim.logIndex, this::nextOffsetOf);
+            return savedMessages.save(save, appliedTrim.logIndex, this::nextOffsetOf);
         }
         if (kind == Command.Kind.RELEASE_SAVED) {
-            saved.release(ReleaseSavedMessages.decode(payload));
+            savedMessages.release(ReleaseSavedMessages.decode(payload));
             // Minimum offsets may have risen. A new generation makes readers compute them again.
             appliedTrim = new TrimPoint(appliedTrim.logIndex, appliedTrim.timeMillis, appliedTrim.generation + 1);
             trimPointChanged = true;
@@ -645,13 +658,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TrimLog command = TrimLog.decode(payload);
         // Delete the log no further than this TRIM_LOG command's own index, so that messages stored after the command
         // are never deleted.
-        long wanted = saved.maxTrimIndex(Math.min(command.upToIndex(), entry.index()));
-        long upTo = trimLimiter.applyAsLong(appliedTrim.logIndex, wanted);
+        long wanted = savedMessages.maxTrimIndex(Math.min(command.upToIndex(), entry.index()));
+        long upTo = trimIndexLimiter.applyAsLong(appliedTrim.logIndex, wanted);
         trimListener.onTrimmed(appliedTrim.logIndex, upTo, entryTimeMillis);
         logBytes.trim(upTo);
         // The entry time can be later than the time for which the leader has dead-lettered the unacknowledged messages.
-        long expiryMillis = expiryMillisAfter(
-                appliedTrim, exactExpiry.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
+        long expiryMillis = expiryClockAfterTrim(
+                appliedTrim, exactExpiryEnabled.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
         appliedTrim = new TrimPoint(Math.max(appliedTrim.logIndex, upTo), expiryMillis, appliedTrim.generation + 1);
         trimPointChanged = true;
         return NO_RESULT;
@@ -664,8 +677,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private void recordExpiryFloor(TopicView topic) {
-        if (exactExpiry.getAsBoolean()) {
-            expiryFloors.record(topic, appliedTrim.timeMillis);
+        if (exactExpiryEnabled.getAsBoolean()) {
+            expiryFloors.recordLastTrim(topic, appliedTrim.timeMillis);
         }
     }
 
@@ -676,7 +689,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private void onTopicDeleted(int topicId) {
-        saved.onTopicDeleted(topicId);
+        savedMessages.onTopicDeleted(topicId);
         expiryFloors.onTopicDeleted(topicId);
         dropOffsets(topicId);
         buffer.onTopicDeleted(topicId);
@@ -686,7 +699,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @Override
     public void writeChanges(StateStore.Batch batch) {
         pendingWrites.drainTo(batch);
-        saved.writeChanges(batch);
+        savedMessages.writeChanges(batch);
         if (trimPointChanged) {
             batch.put(
                     Family.META,
@@ -698,17 +711,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         logBytes.writeTo(batch);
         expiryFloors.writeTo(batch);
-        cleaner.run(store, batch, dirtyCount / 2);
+        cleaner.run(store, batch, dirtyQueueCount / 2);
     }
 
     @Override
     public void publishChanges() {
-        saved.visible(); // Readers must see that messages are saved before they see the trim of their entries.
+        savedMessages.visible(); // Readers must see that messages are saved before they see the trim of their entries.
         buffer.publishToReaders(); // Readers must see the new index rows before the end offsets that refer to them.
-        for (int i = 0; i < dirtyCount; i += 2) {
+        for (int i = 0; i < dirtyQueueCount; i += 2) {
             int topicId = dirtyQueues[i];
             int queueId = dirtyQueues[i + 1];
-            TopicOffsets cache = byTopicId[topicId];
+            TopicOffsets cache = offsetsByTopicId[topicId];
             if (cache == null) {
                 continue; // A later log entry in the batch being applied has deleted this topic.
             }
@@ -720,7 +733,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 listener.onAppended(topicId, queueId, end);
             }
         }
-        dirtyCount = 0;
+        dirtyQueueCount = 0;
         if (trimPointChanged) {
             // Show readers the queues' new end offsets first, and only then the boundary up to which retention has
             // deleted messages. Retention may have deleted messages that were appended just now. A reader that saw the
@@ -728,16 +741,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             // disagree.
             trimPointChanged = false;
             trim = appliedTrim;
-            cleaner.schedulePass();
+            cleaner.scheduleCleanup();
         }
     }
 
     private void markDirty(int topicId, int queueId) {
-        if (dirtyCount == dirtyQueues.length) {
+        if (dirtyQueueCount == dirtyQueues.length) {
             dirtyQueues = Arrays.copyOf(dirtyQueues, dirtyQueues.length * 2);
         }
-        dirtyQueues[dirtyCount++] = topicId;
-        dirtyQueues[dirtyCount++] = queueId;
+        dirtyQueues[dirtyQueueCount++] = topicId;
+        dirtyQueues[dirtyQueueCount++] = queueId;
     }
 
     // The following code maintains the in-memory cache of each queue's first and end offsets.
@@ -752,14 +765,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private TopicOffsets offsetsOf(TopicView topic) {
-        @Nullable TopicOffsets[] cache = byTopicId;
+        @Nullable TopicOffsets[] cache = offsetsByTopicId;
         TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;
         return known == null ? newOffsets(topic) : known;
     }
 
     /** Synchronized because readers also call it, for topics that the applier has not touched since startup. */
     private synchronized TopicOffsets newOffsets(TopicView topic) {
-        @Nullable TopicOffsets[] cache = byTopicId;
+        @Nullable TopicOffsets[] cache = offsetsByTopicId;
         if (topic.topicId() >= cache.length) {
             cache = Arrays.copyOf(cache, Math.max(topic.topicId() + 1, cache.length * 2));
         }
@@ -771,24 +784,24 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             known = new TopicOffsets(topic.queueCount(), topics.wasCreatedSinceLoad(topic) ? 0 : UNKNOWN);
             cache[topic.topicId()] = known;
         }
-        byTopicId = cache;
+        offsetsByTopicId = cache;
         return known;
     }
 
     /** Enlarges the offset cache. Readers may keep using the old one, whose values are all in the store too. */
     private synchronized void onQueuesAdded(TopicView topic) {
-        @Nullable TopicOffsets[] cache = byTopicId;
+        @Nullable TopicOffsets[] cache = offsetsByTopicId;
         TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;
         if (known == null) {
             newOffsets(topic);
         } else {
             cache[topic.topicId()] = known.resizedCopy(topic.queueCount());
-            byTopicId = cache;
+            offsetsByTopicId = cache;
         }
     }
 
     private synchronized void dropOffsets(int topicId) {
-        @Nullable TopicOffsets[] cache = byTopicId;
+        @Nullable TopicOffsets[] cache = offsetsByTopicId;
         if (topicId < cache.length) {
             cache[topicId] = null;
         }

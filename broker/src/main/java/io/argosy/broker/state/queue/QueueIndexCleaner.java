@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 final class QueueIndexCleaner {
 
     private static final int QUEUE_VISITS_PER_BATCH = 8;
-    private static final int VISITS_MAX = 128;
+    private static final int QUEUE_VISITS_PER_BATCH_MAX = 128;
     private static final int KEYS_PER_QUEUE_VISIT = 128;
 
     /** Batches grow and become fewer under load, so a large batch gets additional visits. */
-    private static final int APPENDED_QUEUES_PER_VISIT = 32;
+    private static final int APPENDED_QUEUES_PER_EXTRA_VISIT = 32;
     /**
      * The maximum number of a queue's keys that are deleted one by one; more are deleted with one RocksDB range
      * deletion. Many single tombstones slow down scans. Range tombstones are costly too, because RocksDB re-sorts all
@@ -48,15 +48,15 @@ final class QueueIndexCleaner {
     /** The queue index key at which the current cleanup pass continues; empty if no pass is in progress. */
     private Optional<byte[]> resumeKey = Optional.empty();
     /** Whether retention deleted more messages during the current pass. */
-    private boolean anotherPassDue;
+    private boolean anotherCleanupDue;
 
     QueueIndexCleaner(TrimPredicate isTrimmed) {
         this.isTrimmed = isTrimmed;
     }
 
     /** A pass in progress is finished rather than restarted, so that the last queues are not starved. */
-    void schedulePass() {
-        anotherPassDue = resumeKey.isPresent();
+    void scheduleCleanup() {
+        anotherCleanupDue = resumeKey.isPresent();
         resumeKey = resumeKey.or(() -> Optional.of(FIRST_KEY));
     }
 
@@ -68,15 +68,17 @@ final class QueueIndexCleaner {
      * @param appendedQueues the number of queues to which the batch has appended
      */
     void run(StateStore store, StateStore.Batch batch, int appendedQueues) {
-        for (int visitsLeft = Math.min(VISITS_MAX, QUEUE_VISITS_PER_BATCH + appendedQueues / APPENDED_QUEUES_PER_VISIT);
+        for (int visitsLeft = Math.min(
+                        QUEUE_VISITS_PER_BATCH_MAX,
+                        QUEUE_VISITS_PER_BATCH + appendedQueues / APPENDED_QUEUES_PER_EXTRA_VISIT);
                 visitsLeft > 0 && resumeKey.isPresent(); ) {
             Scan scan = new Scan(visitsLeft);
             store.scan(Family.QUEUE_INDEX, resumeKey.get(), END_KEY, scan);
             scan.finishedVisits.forEach(visit -> visit.removeKeys(batch));
             scan.visit.removeKeys(batch);
-            visitsLeft = scan.visitsLeft;
-            resumeKey = scan.visit.nextKey.or(() -> anotherPassDue ? Optional.of(FIRST_KEY) : Optional.empty());
-            anotherPassDue &= scan.visit.nextKey.isPresent();
+            visitsLeft = scan.remainingQueueVisits;
+            resumeKey = scan.visit.nextKey.or(() -> anotherCleanupDue ? Optional.of(FIRST_KEY) : Optional.empty());
+            anotherCleanupDue &= scan.visit.nextKey.isPresent();
         }
     }
 
@@ -85,21 +87,21 @@ final class QueueIndexCleaner {
 
         private final List<QueueVisit> finishedVisits = new ArrayList<>();
         /** The number of further queues that this scan may examine after the current one. */
-        private int visitsLeft;
+        private int remainingQueueVisits;
 
         private QueueVisit visit = new QueueVisit();
-        private boolean visitEnded;
+        private boolean queueVisitEnded;
         private int skippedKeys;
 
         Scan(int visits) {
-            this.visitsLeft = visits - 1;
+            this.remainingQueueVisits = visits - 1;
         }
 
         @Override
         public boolean test(byte[] key, byte[] value) {
-            while (visitEnded || !visit.test(key, value)) {
-                visitEnded = true;
-                if (visitsLeft == 0) {
+            while (queueVisitEnded || !visit.test(key, value)) {
+                queueVisitEnded = true;
+                if (remainingQueueVisits == 0) {
                     return false;
                 }
                 if (Arrays.compareUnsigned(key, visit.nextKey.orElseThrow()) < 0) {
@@ -107,8 +109,8 @@ final class QueueIndexCleaner {
                 }
                 finishedVisits.add(visit);
                 visit = new QueueVisit();
-                visitsLeft--;
-                visitEnded = false;
+                remainingQueueVisits--;
+                queueVisitEnded = false;
                 skippedKeys = 0;
             }
             return true;

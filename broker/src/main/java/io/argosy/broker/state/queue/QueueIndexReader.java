@@ -41,7 +41,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
      * Binary-searches for the first offset in [low, high) whose message range satisfies the monotonic predicate, and
      * returns {@code high} if there is none. Offsets whose index rows retention has concurrently deleted are skipped.
      */
-    long search(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
+    long binarySearchOffset(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
         long from = low;
         long to = high;
         while (from < to) {
@@ -74,7 +74,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
 
     /** Returns the last index row that starts below the offset. */
     Optional<QueueIndexRow> lastRowBelow(int topicId, int queueId, long offset) {
-        Optional<QueueIndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
+        Optional<QueueIndexRow> open = buffer.bufferedRowOf(topicId, queueId).filter(row -> row.baseOffset() < offset);
         if (open.isPresent()) {
             return open;
         }
@@ -92,7 +92,7 @@ record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
         // The queue's newest index row may still be buffered in memory. Read that buffer before scanning the store, or
         // a row that is concurrently moved from the buffer to the store could be missed.
         Optional<QueueIndexRow> open =
-                buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
+                buffer.bufferedRowOf(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
         long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
         boolean[] wantsMore = {true};
         store.scan(Family.QUEUE_INDEX, key(topicId, queueId, from), key(topicId, queueId, storedTo), (key, value) -> {

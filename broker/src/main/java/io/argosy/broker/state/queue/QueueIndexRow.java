@@ -53,7 +53,7 @@ record QueueIndexRow(long baseOffset, byte[] value) {
                 return range;
             }
             offset = range.endOffset();
-            bytes = range.endBytes();
+            bytes = range.cumulativeBytesAtEnd();
             position = end;
         }
     }

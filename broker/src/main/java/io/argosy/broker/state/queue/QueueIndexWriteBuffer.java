@@ -29,20 +29,20 @@ import java.util.function.IntPredicate;
  * (4) and a type (1). {@link #OP_OPEN} is followed by the base offset (8) and an encoded {@link ConsecutiveMessageRange},
  * {@link #OP_APPEND} by an encoded range, and {@link #OP_CLOSE} by nothing.
  *
- * <p>Any thread may call {@link #openRow}; everything else runs on the applier thread.
+ * <p>Any thread may call {@link #bufferedRowOf}; everything else runs on the applier thread.
  */
 final class QueueIndexWriteBuffer {
 
     /**
      * The size limits of the write-behind buffer for the queue index.
      *
-     * @param rowBytes the size at which a buffered index row is written to the store
+     * @param rowFlushThresholdBytes the size at which a buffered index row is written to the store
      * @param journalBytes the maximum size of the journal from which a restart rebuilds the buffer; it bounds memory
      *     use and restart time
      * @param openRowsMax the maximum number of buffered rows, which bounds memory use when very many queues receive
      *     messages
      */
-    record Limits(int rowBytes, long journalBytes, int openRowsMax) {
+    record Limits(int rowFlushThresholdBytes, long journalBytes, int openRowsMax) {
         /** Allows 21 {@link ConsecutiveMessageRange}s per row, and about 550,000 in the whole buffer. */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
@@ -61,7 +61,7 @@ final class QueueIndexWriteBuffer {
      * create no long-lived garbage.
      */
     private static final class OpenRow {
-        private static final byte[] NONE = {};
+        private static final byte[] EMPTY_BYTES = {};
 
         final int topicId;
         final int queueId;
@@ -69,13 +69,13 @@ final class QueueIndexWriteBuffer {
         // The buffered index row as the applier thread sees it, including changes that readers cannot see yet. The
         // length is 0 if no row is buffered.
         long baseOffset;
-        byte[] bytes = NONE;
+        byte[] bytes = EMPTY_BYTES;
         int length;
 
         // The buffered index row as readers see it, guarded by this. It is updated only after the queue's earlier rows
         // are in the store.
         private long visibleBaseOffset;
-        private byte[] visibleBytes = NONE;
+        private byte[] visibleBytes = EMPTY_BYTES;
         private int visibleLength;
 
         OpenRow(int topicId, int queueId) {
@@ -97,7 +97,7 @@ final class QueueIndexWriteBuffer {
 
         /** Empties the buffered row. Its array is dropped instead of reused, because readers may still reference it. */
         void clear() {
-            bytes = NONE;
+            bytes = EMPTY_BYTES;
             length = 0;
         }
 
@@ -121,7 +121,7 @@ final class QueueIndexWriteBuffer {
     private record OpenedRow(OpenRow queue, long baseOffset) {}
 
     @SuppressWarnings("ArrayRecordComponent") // Safe, because the array is never compared.
-    private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> opened) {
+    private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> openedRows) {
         long logIndex() {
             return ByteBuffer.wrap(key).getLong(LOG_INDEX_POSITION);
         }
@@ -138,7 +138,7 @@ final class QueueIndexWriteBuffer {
     // The buffer changes made by the log entry that is being applied. They are persisted as one journal row, so that a
     // restart can rebuild the buffer.
     private ByteBuffer journalRecords = ByteBuffer.allocate(1024);
-    private final List<OpenedRow> opened = new ArrayList<>();
+    private final List<OpenedRow> openedRows = new ArrayList<>();
 
     /**
      * Rebuilds the buffered index rows by replaying the journal in the store.
@@ -192,7 +192,7 @@ final class QueueIndexWriteBuffer {
     }
 
     /** Returns the newest index row of the queue if it is still buffered. All earlier rows are in the store. */
-    Optional<QueueIndexRow> openRow(int topicId, int queueId) {
+    Optional<QueueIndexRow> bufferedRowOf(int topicId, int queueId) {
         OpenRow queue = openRowsByQueue.get(queueKey(topicId, queueId));
         return queue == null ? Optional.empty() : queue.visibleRow();
     }
@@ -205,7 +205,7 @@ final class QueueIndexWriteBuffer {
      */
     void append(int topicId, int queueId, long baseOffset, long bytesBefore, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
-        if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
+        if (queue.isOpen() && queue.length + run.length <= limits.rowFlushThresholdBytes) {
             startJournalRecord(queueId, OP_APPEND, run.length).put(run);
             queue.add(run);
             dirtyRows.add(queue);
@@ -252,7 +252,7 @@ final class QueueIndexWriteBuffer {
         long logIndex = journal.element().logIndex();
         while (!journal.isEmpty() && journal.element().logIndex() == logIndex) {
             JournalRow oldest = journal.remove();
-            for (OpenedRow first : oldest.opened) {
+            for (OpenedRow first : oldest.openedRows) {
                 if (first.queue.baseOffset == first.baseOffset) {
                     writeRow(first.queue);
                 }
@@ -296,7 +296,7 @@ final class QueueIndexWriteBuffer {
         queue.add(run);
         openRowCount++;
         dirtyRows.add(queue);
-        opened.add(new OpenedRow(queue, baseOffset));
+        openedRows.add(new OpenedRow(queue, baseOffset));
     }
 
     /** Writes the queue's buffered index row, if any, to the store and removes it from the buffer. */
@@ -323,9 +323,9 @@ final class QueueIndexWriteBuffer {
     }
 
     private void addToJournal(byte[] key, int sizeBytes) {
-        journal.add(new JournalRow(key, sizeBytes, List.copyOf(opened)));
+        journal.add(new JournalRow(key, sizeBytes, List.copyOf(openedRows)));
         journalBytes += KEY_BYTES + sizeBytes;
-        opened.clear();
+        openedRows.clear();
     }
 
     /** Multiplying by an odd constant keeps the keys distinct, and reduces hash collisions between topics. */

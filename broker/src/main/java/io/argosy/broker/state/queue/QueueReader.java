@@ -27,11 +27,11 @@ import java.util.function.IntFunction;
 public final class QueueReader {
 
     /** The maximum distance, in log entries, between two message ranges that are fetched with one disk read. */
-    private static final long ENTRY_GAP_MAX = 256;
+    private static final long COALESCED_READ_ENTRY_GAP_MAX = 256;
 
     /**
      * For log entries that hold batches of many queues: the maximum distance, in entries, between two message ranges
-     * that are fetched with one disk read. It is lower than the usual limit, {@link #ENTRY_GAP_MAX}, because most bytes
+     * that are fetched with one disk read. It is lower than the usual limit, {@link #COALESCED_READ_ENTRY_GAP_MAX}, because most bytes
      * of such an entry belong to other queues.
      */
     private static final long MULTI_QUEUE_ENTRY_GAP_MAX = 8;
@@ -46,7 +46,7 @@ public final class QueueReader {
 
     private final MessageLog log;
     private final TopicTable topics;
-    private final SavedMessageTable saved;
+    private final SavedMessageTable savedMessages;
 
     // Caches of recently read log entries and of their decompressed bodies. Consumers without batch support take a few
     // messages at a time, so each request would otherwise read and decompress the whole batch again.
@@ -62,9 +62,9 @@ public final class QueueReader {
      *
      * @param topics provides the topic names for messages from stored batches, which contain only a topic id
      */
-    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable saved) {
+    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable savedMessages) {
         this.log = log;
-        this.saved = saved;
+        this.savedMessages = savedMessages;
         this.topics = topics;
     }
 
@@ -96,7 +96,8 @@ public final class QueueReader {
         ReadOperation(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
             this.topicId = topicId;
             this.queueId = queueId;
-            this.savedRows = new SavedRowCursor(saved, topicId, queueId, ranges, Math.min(bytesMax, DISK_READ_BYTES));
+            this.savedRows =
+                    new SavedRowCursor(savedMessages, topicId, queueId, ranges, Math.min(bytesMax, DISK_READ_BYTES));
             this.ranges = ranges;
             this.bytesMax = bytesMax;
         }
@@ -131,7 +132,7 @@ public final class QueueReader {
         }
 
         private Optional<MessageEntry> readCopySavedFromRetention(ConsecutiveMessageRange range) {
-            if (!saved.contains(topicId, queueId, range.baseOffset())) {
+            if (!savedMessages.contains(topicId, queueId, range.baseOffset())) {
                 return Optional.empty();
             }
             Optional<SavedRow> row = savedRowCache
@@ -146,7 +147,7 @@ public final class QueueReader {
 
         private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange range) {
             long index = range.logIndex();
-            long near = range.isMultiQueue() ? MULTI_QUEUE_ENTRY_GAP_MAX : ENTRY_GAP_MAX;
+            long near = range.isMultiQueue() ? MULTI_QUEUE_ENTRY_GAP_MAX : COALESCED_READ_ENTRY_GAP_MAX;
             boolean nearby =
                     nextIndex + 1 < ranges.size() && ranges.get(nextIndex + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)

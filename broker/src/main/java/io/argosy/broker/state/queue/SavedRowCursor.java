@@ -8,7 +8,7 @@ import java.util.Optional;
 /** Reads the saved messages of one response from the state store, several rows at a time. Not thread-safe. */
 public final class SavedRowCursor {
 
-    private final SavedMessageTable saved;
+    private final SavedMessageTable savedMessages;
     private final int topicId;
     private final int queueId;
     private final List<ConsecutiveMessageRange> ranges;
@@ -22,8 +22,12 @@ public final class SavedRowCursor {
      * @param readBytes the number of bytes after which one read of the store ends
      */
     public SavedRowCursor(
-            SavedMessageTable saved, int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long readBytes) {
-        this.saved = saved;
+            SavedMessageTable savedMessages,
+            int topicId,
+            int queueId,
+            List<ConsecutiveMessageRange> ranges,
+            long readBytes) {
+        this.savedMessages = savedMessages;
         this.topicId = topicId;
         this.queueId = queueId;
         this.ranges = ranges;
@@ -37,10 +41,10 @@ public final class SavedRowCursor {
                 return Optional.of(rows.get(nextIndex));
             }
         }
-        if (!saved.contains(topicId, queueId, range.baseOffset())) {
+        if (!savedMessages.contains(topicId, queueId, range.baseOffset())) {
             return Optional.empty();
         }
-        rows = saved.read(
+        rows = savedMessages.read(
                 topicId,
                 queueId,
                 range.baseOffset(),

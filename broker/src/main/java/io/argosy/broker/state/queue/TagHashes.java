@@ -20,7 +20,7 @@ public interface TagHashes {
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();
         for (int i = 0; i < hashes.length; i++) {
-            hashes[i] = SystemPropertyReader.groupHashOf(bytes, position, batch.messageLength(i));
+            hashes[i] = SystemPropertyReader.messageGroupHashOf(bytes, position, batch.messageLength(i));
             position += batch.messageLength(i);
         }
         return ordinal -> hashes[ordinal];

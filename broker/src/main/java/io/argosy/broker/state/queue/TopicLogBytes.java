@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * {@code log-bytes:} and a sequence number (8). The value is 1 for a section or 0 for a page (1), the first and the last
  * log index (8 each), and for each topic its ID (4) and its bytes (8).
  *
- * <p>Any thread may call {@link #of}; everything else runs on the applier thread.
+ * <p>Any thread may call {@link #bytesOf}; everything else runs on the applier thread.
  */
 final class TopicLogBytes {
 
@@ -40,7 +40,7 @@ final class TopicLogBytes {
 
     private static final byte[] KEY_PREFIX = "log-bytes:".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
-    private static final int TOPIC_BYTES = Integer.BYTES + Long.BYTES;
+    private static final int ENCODED_BYTES_PER_TOPIC = Integer.BYTES + Long.BYTES;
 
     /** A section or a page: the bytes per topic in a range of log entries. */
     private static final class Row {
@@ -83,7 +83,7 @@ final class TopicLogBytes {
         }
 
         byte[] encode() {
-            ByteBuffer value = ByteBuffer.allocate(HEADER_BYTES + topicCount * TOPIC_BYTES)
+            ByteBuffer value = ByteBuffer.allocate(HEADER_BYTES + topicCount * ENCODED_BYTES_PER_TOPIC)
                     .put((byte) (isSection ? 1 : 0))
                     .putLong(firstIndex)
                     .putLong(lastIndex);
@@ -94,7 +94,7 @@ final class TopicLogBytes {
         }
 
         static Row decode(long number, ByteBuffer value) {
-            int topics = (value.remaining() - HEADER_BYTES) / TOPIC_BYTES;
+            int topics = (value.remaining() - HEADER_BYTES) / ENCODED_BYTES_PER_TOPIC;
             boolean isSection = value.get() == 1;
             Row row =
                     new Row(number, isSection, isSection ? topics : PAGE_TOPICS_MAX, value.getLong(), value.getLong());
@@ -139,7 +139,7 @@ final class TopicLogBytes {
     }
 
     /** Returns the topic's bytes in the untrimmed log. */
-    long of(int topicId) {
+    long bytesOf(int topicId) {
         AtomicLongArray totals = bytesByTopicId;
         return topicId < totals.length() ? totals.get(topicId) : 0;
     }
@@ -161,14 +161,14 @@ final class TopicLogBytes {
         addToTotals(topicId, sizeBytes);
         pagesBytes += sizeBytes;
         if (pagesBytes >= Math.max(SECTION_BYTES_MIN, totalBytes / TARGET_SECTION_COUNT)) {
-            mergePages();
+            mergePagesIntoSection();
         }
     }
 
     /** Subtracts the entries up to the index. */
     void trim(long upToIndex) {
         if (!pages.isEmpty() && pages.getFirst().firstIndex <= upToIndex) {
-            mergePages();
+            mergePagesIntoSection();
         }
         while (!sections.isEmpty() && sections.getFirst().firstIndex <= upToIndex) {
             Row section = sections.getFirst();
@@ -203,7 +203,7 @@ final class TopicLogBytes {
         dirtyRows.clear();
     }
 
-    private void mergePages() {
+    private void mergePagesIntoSection() {
         Map<Integer, Long> sums = new TreeMap<>();
         for (Row page : pages) {
             for (int i = 0; i < page.topicCount; i++) {

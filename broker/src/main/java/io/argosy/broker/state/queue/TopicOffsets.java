@@ -22,13 +22,13 @@ final class TopicOffsets {
 
     final AtomicLong appendedBytes = new AtomicLong();
 
-    /** Per queue. Only a lower bound after a later deletion, which {@code minOffsetGeneration} detects. */
+    /** Per queue. Only a lower bound after a later deletion, which {@code minOffsetTrimGenerations} detects. */
     final AtomicLongArray minOffsets;
 
-    final AtomicLongArray minOffsetGeneration;
+    final AtomicLongArray minOffsetTrimGenerations;
 
     /** For each block of {@link #QUEUES_PER_BLOCK} queues, the generation of the last trim after which it was scanned. */
-    final AtomicLongArray blockGeneration;
+    final AtomicLongArray trimGenerationByQueueBlock;
 
     /** For each queue, a message that is or was the first retained one; null if none is known. */
     final AtomicReferenceArray<@Nullable MessagePosition> firstMessages;
@@ -46,8 +46,8 @@ final class TopicOffsets {
     TopicOffsets(int queueCount, long end) {
         visibleEndOffsets = new AtomicLongArray(queueCount);
         minOffsets = new AtomicLongArray(queueCount);
-        minOffsetGeneration = new AtomicLongArray(queueCount);
-        blockGeneration = new AtomicLongArray(queueCount / QUEUES_PER_BLOCK + 1);
+        minOffsetTrimGenerations = new AtomicLongArray(queueCount);
+        trimGenerationByQueueBlock = new AtomicLongArray(queueCount / QUEUES_PER_BLOCK + 1);
         firstMessages = new AtomicReferenceArray<>(queueCount);
         visibleCumulativeBytes = new AtomicLongArray(queueCount);
         nextOffsets = new long[queueCount];
@@ -68,7 +68,7 @@ final class TopicOffsets {
             more.visibleCumulativeBytes.set(i, visibleCumulativeBytes.get(i));
             more.nextCumulativeBytes[i] = nextCumulativeBytes[i];
             // The generation comes first, or a concurrent update could mark the old minimum as current.
-            more.minOffsetGeneration.set(i, minOffsetGeneration.get(i));
+            more.minOffsetTrimGenerations.set(i, minOffsetTrimGenerations.get(i));
             more.minOffsets.set(i, minOffsets.get(i));
             more.nextOffsets[i] = nextOffsets[i];
             more.dirty[i] = dirty[i];

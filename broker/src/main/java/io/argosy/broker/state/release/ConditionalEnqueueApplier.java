@@ -30,7 +30,7 @@ public record ConditionalEnqueueApplier(
         TopicTable topics,
         QueueIndex queues,
         ConsumerGroupTable groupTable,
-        PendingMessageTable pending,
+        PendingMessageTable pendingTable,
         PublishApplier publishApplier,
         FeatureLevel features)
         implements CommandApplier {
@@ -85,7 +85,8 @@ public record ConditionalEnqueueApplier(
         if (topic.isEmpty() || topic.get().isDeleted()) {
             return Outcome.NO_SUCH_QUEUE;
         }
-        if (!groupTable.ackLeasedMessage(release.cause().movedMessage().orElseThrow())) {
+        if (!groupTable.ackLeasedMessage(
+                release.cause().deadLetteredOrRedrivenMessage().orElseThrow())) {
             return Outcome.NO_CAUSE;
         }
         append(topic.get(), batch, 0, batch.count(), entry, entryTimeMillis);
@@ -132,7 +133,7 @@ public record ConditionalEnqueueApplier(
             long entryTimeMillis) {
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
-            if (i == batch.count() || !pending.markEnqueued(due.tickets().get(i), entryTimeMillis)) {
+            if (i == batch.count() || !pendingTable.markEnqueued(due.tickets().get(i), entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
                     append(topic.get(), batch, first, i - first, entry, entryTimeMillis);
                 }

@@ -30,7 +30,7 @@ public final class RestoreApplier implements CommandApplier {
     /** How long time-based retention is suspended after a restore. All replicas must use the same value. */
     public static final Duration EXPIRY_SUSPENSION = Duration.ofHours(24);
 
-    private static final byte[] KEY = "restores".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] STATE_ROW_KEY = "restores".getBytes(StandardCharsets.US_ASCII);
 
     private final ConsumerGroupTable groupTable;
     private final BackupTable backup;
@@ -46,7 +46,8 @@ public final class RestoreApplier implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        ByteBuffer stored = ByteBuffer.wrap(store.get(Family.META, KEY).orElseGet(() -> new byte[8]));
+        ByteBuffer stored =
+                ByteBuffer.wrap(store.get(Family.META, STATE_ROW_KEY).orElseGet(() -> new byte[8]));
         expiryResumesMillis = stored.getLong();
         TicketNumbering loaded = TicketNumbering.UNCHANGED;
         while (stored.hasRemaining()) {
@@ -78,7 +79,7 @@ public final class RestoreApplier implements CommandApplier {
         // Each handle contains a number whose upper 32 bits are the Raft term in which it was issued. This entry's term
         // is higher than all those terms.
         groupTable.invalidateReceiptHandles(entry.term() << 32, entryTimeMillis);
-        groupTable.renewFilters(entryTimeMillis);
+        groupTable.markAllFiltersUsed(entryTimeMillis);
         tickets = tickets.withSkip(new TicketNumbering.Skip(lastRestoredIndex, command.pendingMessageTicketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
         backup.onRestored(
@@ -95,7 +96,7 @@ public final class RestoreApplier implements CommandApplier {
             ByteBuffer value =
                     ByteBuffer.allocate(8 + 16 * tickets.skips().size()).putLong(expiryResumesMillis);
             tickets.skips().forEach(skip -> value.putLong(skip.afterIndex()).putLong(skip.skippedIndexCount()));
-            batch.put(Family.META, KEY, value.array());
+            batch.put(Family.META, STATE_ROW_KEY, value.array());
         }
     }
 }

@@ -50,7 +50,7 @@ public final class SavedMessageTable {
     }
 
     private final StateStore store;
-    private volatile PublishedView visible = new PublishedView();
+    private volatile PublishedView publishedView = new PublishedView();
 
     // Only the applier thread uses the following fields.
     /** The saved queues by topic id and queue id, including changes that are not written to the store yet. */
@@ -68,7 +68,7 @@ public final class SavedMessageTable {
 
     /** Returns the saved messages of a queue; empty if it has none. Does not block. */
     public Optional<SavedQueue> find(int topicId, int queueId) {
-        Map<QueueKey, SavedQueue> queues = visible.queues;
+        Map<QueueKey, SavedQueue> queues = publishedView.queues;
         return queues.isEmpty() ? Optional.empty() : Optional.ofNullable(queues.get(new QueueKey(topicId, queueId)));
     }
 
@@ -79,22 +79,24 @@ public final class SavedMessageTable {
 
     /** Returns all queues that have saved messages, in no particular order. Does not block. */
     public List<SavedQueue> queues() {
-        return List.copyOf(visible.queues.values());
+        return List.copyOf(publishedView.queues.values());
     }
 
     /** Returns the bytes of a topic's saved messages. Does not block. */
     public long bytesOf(int topicId) {
-        return visible.bytesByTopic.getOrDefault(topicId, 0L);
+        return publishedView.bytesByTopic.getOrDefault(topicId, 0L);
     }
 
     /** Returns the bytes of saved messages by topic id. Topics without saved messages are omitted. Does not block. */
     public Map<Integer, Long> bytesByTopic() {
-        return Map.copyOf(visible.bytesByTopic);
+        return Map.copyOf(publishedView.bytesByTopic);
     }
 
     /** Returns the bytes of all saved messages. Does not block. */
     public long totalBytes() {
-        return visible.bytesByTopic.values().stream().mapToLong(Long::longValue).sum();
+        return publishedView.bytesByTopic.values().stream()
+                .mapToLong(Long::longValue)
+                .sum();
     }
 
     /**
@@ -265,7 +267,7 @@ public final class SavedMessageTable {
         dirtyQueues.add(new QueueKey(queue.topicId(), queue.queueId()));
     }
 
-    /** Adds the changes since the last call of {@link #visible} to the store's write batch. */
+    /** Adds the changes since the last call of {@link #publishedView} to the store's write batch. */
     public void writeChanges(StateStore.Batch batch) {
         pendingWrites.drainTo(batch);
         for (QueueKey key : dirtyQueues) {
@@ -280,7 +282,7 @@ public final class SavedMessageTable {
     /** Shows the changes to readers, once they are in the store. */
     public void visible() {
         if (!dirtyQueues.isEmpty()) {
-            dirtyQueues.forEach(key -> visible.set(key, findIncludingUnwritten(key.topicId, key.queueId)));
+            dirtyQueues.forEach(key -> publishedView.set(key, findIncludingUnwritten(key.topicId, key.queueId)));
             dirtyQueues.clear();
         }
     }
@@ -297,6 +299,6 @@ public final class SavedMessageTable {
             return true;
         });
         dirtyQueues.clear();
-        visible = loaded;
+        publishedView = loaded;
     }
 }

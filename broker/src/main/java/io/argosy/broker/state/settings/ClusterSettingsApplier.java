@@ -26,12 +26,12 @@ public final class ClusterSettingsApplier implements CommandApplier {
         OUTDATED
     }
 
-    private static final byte[] KEY = "settings".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] SETTINGS_ROW_KEY = "settings".getBytes(StandardCharsets.US_ASCII);
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Optional<ReplaceClusterSettings> current = Optional.empty();
     private boolean changed;
-    private boolean notifyPending;
+    private boolean notificationPending;
 
     public ClusterSettingsApplier(StateStore store) {
         reload(store);
@@ -39,7 +39,8 @@ public final class ClusterSettingsApplier implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        current = store.get(Family.META, KEY).map(bytes -> ReplaceClusterSettings.decode(ByteBuffer.wrap(bytes)));
+        current = store.get(Family.META, SETTINGS_ROW_KEY)
+                .map(bytes -> ReplaceClusterSettings.decode(ByteBuffer.wrap(bytes)));
         changed = false;
         notifyListeners();
     }
@@ -77,16 +78,16 @@ public final class ClusterSettingsApplier implements CommandApplier {
     public void writeChanges(StateStore.Batch batch) {
         if (changed) {
             changed = false;
-            notifyPending = true;
-            current.ifPresent(
-                    settings -> batch.put(Family.META, KEY, settings.encode().array()));
+            notificationPending = true;
+            current.ifPresent(settings ->
+                    batch.put(Family.META, SETTINGS_ROW_KEY, settings.encode().array()));
         }
     }
 
     @Override
     public void publishChanges() {
-        if (notifyPending) {
-            notifyPending = false;
+        if (notificationPending) {
+            notificationPending = false;
             notifyListeners();
         }
     }

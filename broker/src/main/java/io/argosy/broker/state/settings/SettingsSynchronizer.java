@@ -60,8 +60,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                                 0,
                                 topic.name(),
                                 withReserves
-                                        ? topic.sharedSettings()
-                                        : topic.sharedSettings().withReserve(Optional.empty()),
+                                        ? topic.clusterWideSettings()
+                                        : topic.clusterWideSettings().withReserve(Optional.empty()),
                                 true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
@@ -87,7 +87,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
             TopicSettings settings =
                     theirs.settings().withRetentionGracePeriod(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
-                    .filter(own -> theirs.settings().isNewerThan(own.sharedSettings()))
+                    .filter(own -> theirs.settings().isNewerThan(own.clusterWideSettings()))
                     .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));
         }
         ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);

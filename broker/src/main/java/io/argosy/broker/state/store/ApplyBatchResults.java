@@ -22,7 +22,7 @@ final class ApplyBatchResults {
         results.add(result);
     }
 
-    Object of(long logIndex) {
+    Object resultAt(long logIndex) {
         if (logIndex < firstIndex || logIndex >= firstIndex + results.size()) {
             throw new IllegalStateException(
                     "entry " + logIndex + " is not of the newest run, from " + firstIndex + " on");

@@ -32,7 +32,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerStateMachine.class);
 
-    private static final byte[] TIME_KEY = "entry-time".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] ENTRY_TIME_KEY = "entry-time".getBytes(StandardCharsets.US_ASCII);
 
     private final StateStore store;
     private final List<CommandApplier> appliers;
@@ -43,11 +43,11 @@ public final class BrokerStateMachine implements StateMachine {
 
     // Only the applier thread uses the following fields.
     private long appliedIndex;
-    private long storedTimeMillis;
+    private long persistedEntryTimeMillis;
     /** How many of the entries that were passed to {@link #apply} are applied in memory. */
     private int appliedInMemoryCount;
 
-    private boolean batchEnded;
+    private boolean applyBatchEnded;
     private final ApplyBatchResults results = new ApplyBatchResults();
     /** The unwritten changes of the latest batch. Kept for a retry if the disk is full. */
     private Optional<StateStore.Batch> pendingBatch = Optional.empty();
@@ -77,10 +77,10 @@ public final class BrokerStateMachine implements StateMachine {
 
     private void loadAppliedPosition() {
         appliedIndex = store.appliedIndex();
-        storedTimeMillis = store.get(Family.META, TIME_KEY)
+        persistedEntryTimeMillis = store.get(Family.META, ENTRY_TIME_KEY)
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(0L);
-        entryTimeMillis = storedTimeMillis;
+        entryTimeMillis = persistedEntryTimeMillis;
     }
 
     @Override
@@ -107,7 +107,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     @Override
     public Optional<CheckedFile> verifyNextStateFile(String name) {
-        return store.checkFileAfter(name);
+        return store.verifyNextFileChecksums(name);
     }
 
     /** Returns the applied index of the state that would survive a crash. Any thread may call it. */
@@ -128,7 +128,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     /**
      * Makes the applied state durable. It blocks on disk I/O, so the applier thread must not call it. If the disk is
-     * full, nothing becomes durable, and {@link #hasSpace} returns false until a later call succeeds.
+     * full, nothing becomes durable, and {@link #hasFreeDiskSpace} returns false until a later call succeeds.
      */
     public void flush() {
         long flushing = unflushedBytes;
@@ -143,7 +143,7 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     @Override
-    public boolean hasSpace() {
+    public boolean hasFreeDiskSpace() {
         return !diskFull;
     }
 
@@ -153,7 +153,7 @@ public final class BrokerStateMachine implements StateMachine {
      * to the state store and by deleting the copies that need not.
      */
     @Override
-    public boolean freesSpace(ByteBuffer payload) {
+    public boolean isCommandRequiredForLogTrim(ByteBuffer payload) {
         byte kind = payload.hasRemaining() ? payload.get(payload.position()) : 0;
         return kind == Command.Kind.TRIM_LOG.code()
                 || kind == Command.Kind.KEEP.code()
@@ -220,8 +220,8 @@ public final class BrokerStateMachine implements StateMachine {
      * collects the resulting store changes. This runs once per entry, even if the store write is retried.
      */
     private StateStore.Batch applyInMemory(List<LogEntry> entries) {
-        batchEnded = false;
-        while (appliedInMemoryCount < entries.size() && !batchEnded) {
+        applyBatchEnded = false;
+        while (appliedInMemoryCount < entries.size() && !applyBatchEnded) {
             LogEntry entry = entries.get(appliedInMemoryCount++);
             if (entry.index() != appliedIndex + 1) {
                 throw new IllegalStateException(
@@ -234,12 +234,12 @@ public final class BrokerStateMachine implements StateMachine {
         for (CommandApplier applier : appliers) {
             applier.writeChanges(batch);
         }
-        if (entryTimeMillis != storedTimeMillis) {
-            storedTimeMillis = entryTimeMillis;
+        if (entryTimeMillis != persistedEntryTimeMillis) {
+            persistedEntryTimeMillis = entryTimeMillis;
             batch.put(
                     Family.META,
-                    TIME_KEY,
-                    ByteBuffer.allocate(8).putLong(storedTimeMillis).array());
+                    ENTRY_TIME_KEY,
+                    ByteBuffer.allocate(8).putLong(persistedEntryTimeMillis).array());
         }
         return batch;
     }
@@ -257,7 +257,7 @@ public final class BrokerStateMachine implements StateMachine {
             }
             entryTimeMillis = Math.max(entryTimeMillis, Command.timestampMillisOf(payload));
             Object result = applier.applyInMemory(entry, payload, entryTimeMillis);
-            batchEnded = applier.endsBatch();
+            applyBatchEnded = applier.endsBatch();
             return result;
         } catch (StoreClosedException e) {
             throw e;
@@ -273,7 +273,7 @@ public final class BrokerStateMachine implements StateMachine {
      * @param type the type that the {@link CommandApplier} returns for this kind of command
      */
     public <R> R result(long logIndex, Class<R> type) {
-        return type.cast(results.of(logIndex));
+        return type.cast(results.resultAt(logIndex));
     }
 
     /** Registers a listener that gets each applied batch on the applier thread, once its effects are visible. */

@@ -77,7 +77,7 @@ public final class RocksStateStore implements StateStore {
     private static final int OPEN_FILES_MAX = 256;
 
     /** The rate limit aims to finish pending compactions in this time. Its minimum makes small backlogs faster. */
-    private static final int COMPACTION_SECONDS = 10;
+    private static final int COMPACTION_BACKLOG_TARGET_SECONDS = 10;
 
     private static final long COMPACTION_BYTES_PER_SECOND_MIN = 4 << 20;
     /** The limit during a memtable flush, which a writer may wait for. Flushes and compactions share one limit. */
@@ -85,7 +85,7 @@ public final class RocksStateStore implements StateStore {
 
     private static final int COMPACTION_REFILL_MICROS = 10_000;
     /** The number of bytes that a compaction writes between two pauses of the rate limiter. */
-    private static final int COMPACTION_STEP_BYTES = 64 << 10;
+    private static final int COMPACTION_BYTES_BETWEEN_PAUSES = 64 << 10;
 
     private static final long DELAYED_WRITE_BYTES_PER_SECOND = 16 << 20;
 
@@ -125,7 +125,7 @@ public final class RocksStateStore implements StateStore {
 
     private final WriteOptions writeOptions;
     private final ReadOptions readOptions;
-    private final ReadOptions persistedOnly;
+    private final ReadOptions persistedOnlyReadOptions;
     private volatile long appliedIndex;
 
     private RocksStateStore(StateDirectory stateDirectory, long memoryBytes, StateCorruptionPolicy corruptionPolicy)
@@ -154,7 +154,7 @@ public final class RocksStateStore implements StateStore {
                 .setStatsPersistPeriodSec(0)
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(compactionLimiter)
-                .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
+                .setWritableFileMaxBufferSize(COMPACTION_BYTES_BETWEEN_PAUSES)
                 // Without this, RocksDB would throttle writes to the rate limit that is meant for compactions.
                 .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND)
                 .setListeners(List.of(flushListener));
@@ -180,7 +180,7 @@ public final class RocksStateStore implements StateStore {
                 .setLevel0StopWritesTrigger(2 * SAVED_MESSAGES_LEVEL0_FILES_MAX);
         this.writeOptions = registerForClose(new WriteOptions()).setDisableWAL(true);
         this.readOptions = registerForClose(new ReadOptions());
-        this.persistedOnly = registerForClose(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
+        this.persistedOnlyReadOptions = registerForClose(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
         try {
             this.db = openDatabase();
         } catch (RocksDBException e) {
@@ -429,18 +429,18 @@ public final class RocksStateStore implements StateStore {
 
     @Override
     public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        byte[] last = scanUntilYield(family, from, to, true, visitor);
+        byte[] last = scanUntilLockContended(family, from, to, true, visitor);
         while (last != null) {
             byte[] successor = Arrays.copyOf(last, last.length + 1);
-            last = scanUntilYield(family, successor, to, true, visitor);
+            last = scanUntilLockContended(family, successor, to, true, visitor);
         }
     }
 
     @Override
     public void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        byte[] last = scanUntilYield(family, from, to, false, visitor);
+        byte[] last = scanUntilLockContended(family, from, to, false, visitor);
         while (last != null) {
-            last = scanUntilYield(family, from, last, false, visitor);
+            last = scanUntilLockContended(family, from, last, false, visitor);
         }
     }
 
@@ -450,7 +450,7 @@ public final class RocksStateStore implements StateStore {
      *
      * @return the last key visited if the scan stopped early for that reason, or null if the scan is complete
      */
-    private byte @Nullable [] scanUntilYield(
+    private byte @Nullable [] scanUntilLockContended(
             Family family, byte[] from, byte[] to, boolean ascending, BiPredicate<byte[], byte[]> visitor) {
         guard.enter();
         try {
@@ -472,7 +472,7 @@ public final class RocksStateStore implements StateStore {
                     if (!visitor.test(iterator.key(), iterator.value())) {
                         return null;
                     }
-                    if (guard.mustYield()) {
+                    if (guard.hasExclusiveWaiter()) {
                         // Fetch the key again, because the visitor may have modified the array that it received.
                         return iterator.key();
                     }
@@ -551,7 +551,7 @@ public final class RocksStateStore implements StateStore {
             return;
         }
         compactionLimiter.setBytesPerSecond(
-                Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_SECONDS));
+                Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_BACKLOG_TARGET_SECONDS));
     }
 
     long rateLimitBytesPerSecond() {
@@ -582,7 +582,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     private long readDurableIndex() throws RocksDBException {
-        return decodeLogIndex(db.get(familyHandle(Family.META), persistedOnly, APPLIED_INDEX_KEY));
+        return decodeLogIndex(db.get(familyHandle(Family.META), persistedOnlyReadOptions, APPLIED_INDEX_KEY));
     }
 
     private static long decodeLogIndex(byte @Nullable [] value) {
@@ -609,7 +609,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     @Override
-    public Optional<CheckedFile> checkFileAfter(String name) {
+    public Optional<CheckedFile> verifyNextFileChecksums(String name) {
         for (Map.Entry<String, LiveFileMetaData> file : liveFiles().entrySet()) {
             if (file.getKey().compareTo(name) > 0) {
                 return Optional.of(checkFile(file.getKey(), file.getValue().size()));

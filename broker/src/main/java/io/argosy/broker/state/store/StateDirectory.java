@@ -28,7 +28,7 @@ final class StateDirectory {
     private static final String RESTORE_SUFFIX = ".restoring";
     private static final String CORRUPTION_SUFFIX = ".damage";
     private static final String QUARANTINE_SUFFIX = ".damaged-";
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private final Path directory;
@@ -95,7 +95,7 @@ final class StateDirectory {
                 deleteAll(older);
             }
         }
-        Path aside = directory.resolveSibling(name(directory) + QUARANTINE_SUFFIX + TIME.format(now));
+        Path aside = directory.resolveSibling(name(directory) + QUARANTINE_SUFFIX + TIMESTAMP_FORMAT.format(now));
         Files.move(directory, aside, StandardCopyOption.ATOMIC_MOVE);
         steps.onStep("set aside");
         Files.createDirectories(directory);

@@ -103,7 +103,7 @@ public interface StateStore extends AutoCloseable {
      * Verifies the checksums of the store file whose name sorts next after the given one, so that repeated calls cover
      * all files. See {@link io.argosy.raft.StateMachine#verifyNextStateFile}. Any thread may call it.
      */
-    default Optional<CheckedFile> checkFileAfter(String name) {
+    default Optional<CheckedFile> verifyNextFileChecksums(String name) {
         return Optional.empty();
     }
 

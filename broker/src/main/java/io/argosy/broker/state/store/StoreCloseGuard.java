@@ -39,7 +39,7 @@ final class StoreCloseGuard {
      * thread is waiting to close or restore the store. A waiting restore does not count if the scan runs inside another
      * database call, because the outer call would still hold the lock.
      */
-    boolean mustYield() {
+    boolean hasExclusiveWaiter() {
         return closed || (lock.hasQueuedThreads() && lock.getReadHoldCount() == 1);
     }
 

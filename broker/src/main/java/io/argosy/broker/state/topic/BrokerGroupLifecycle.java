@@ -20,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * be stored in between.
  */
 public final class BrokerGroupLifecycle {
-    private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] STAGE_ROW_KEY = "stage".getBytes(StandardCharsets.US_ASCII);
     private static final SetBrokerGroupStage INITIAL_STAGE = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
 
     /** Clients refresh routes every 30 s. The extra 5 s let other brokers, which also serve routes, catch up. */
@@ -50,7 +50,7 @@ public final class BrokerGroupLifecycle {
 
     void load(StateStore store) {
         SetBrokerGroupStage before = lastChange;
-        lastChange = store.get(Family.META, KEY)
+        lastChange = store.get(Family.META, STAGE_ROW_KEY)
                 .map(bytes -> SetBrokerGroupStage.decode(ByteBuffer.wrap(bytes)))
                 .orElse(INITIAL_STAGE);
         changed = !lastChange.equals(before);
@@ -58,7 +58,7 @@ public final class BrokerGroupLifecycle {
 
     /** Moves to the command's stage if that transition is allowed, and returns whether the stage changed. */
     boolean changeStage(SetBrokerGroupStage command, long logIndex) {
-        boolean mayGo = current() == BrokerGroupStage.LEAVING && logIndex == command.emptyAtIndex() + 1;
+        boolean mayGo = current() == BrokerGroupStage.LEAVING && logIndex == command.verifiedEmptyAtLogIndex() + 1;
         if (current() == BrokerGroupStage.GONE
                 || current() == command.stage()
                 || (command.stage() == BrokerGroupStage.GONE && !mayGo)) {
@@ -71,7 +71,7 @@ public final class BrokerGroupLifecycle {
 
     void writeChanges(StateStore.Batch batch) {
         if (changed) {
-            batch.put(Family.META, KEY, lastChange.encode().array());
+            batch.put(Family.META, STAGE_ROW_KEY, lastChange.encode().array());
         }
     }
 

@@ -70,7 +70,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private static final byte[] COUNTERS_KEY = "topics".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
-    private static final byte LAYOUT_VERSION_SETTINGS = 2;
+    private static final byte LAYOUT_VERSION_WITH_SETTINGS = 2;
     private static final byte[] FIRST_KEY = key(0);
     private static final byte[] END_KEY = {-1, -1, -1, -1, -1};
 
@@ -82,7 +82,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             Comparator.comparingLong(TopicView::restorableUntilMillis).thenComparingInt(TopicView::topicId));
 
     private volatile long version;
-    private volatile int loadedIdsEnd;
+    private volatile int nextTopicIdAtLoad;
     private final AtomicLong settingsChangeCount = new AtomicLong();
 
     // Only the applier thread uses the following fields.
@@ -114,7 +114,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         });
         lifecycle.load(store);
         version = appliedVersion;
-        loadedIdsEnd = nextId;
+        nextTopicIdAtLoad = nextId;
         store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
             put(decode(ByteBuffer.wrap(key).getInt(), value));
             return true;
@@ -151,7 +151,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** Returns whether the topic was created since this table was loaded, so the store has no older data of it. */
     public boolean wasCreatedSinceLoad(TopicView topic) {
-        return topic.topicId() >= loadedIdsEnd;
+        return topic.topicId() >= nextTopicIdAtLoad;
     }
 
     /** Returns the range of the retention periods at the given time, including those of soft-deleted topics. */
@@ -175,11 +175,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** Returns the topics that have a reserve, in no particular order. Scans all topics. */
     public List<TopicView> topicsWithReserve() {
-        return matching(topic -> topic.reserveBytes() > 0);
+        return topicsMatching(topic -> topic.reserveBytes() > 0);
     }
 
     /** Returns the topics that pass the test, in no particular order. Scans all topics. */
-    public List<TopicView> matching(Predicate<TopicView> test) {
+    public List<TopicView> topicsMatching(Predicate<TopicView> test) {
         return byName.values().stream().filter(test).toList();
     }
 
@@ -219,10 +219,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         long inPool = reserved.values().stream().mapToLong(Long::longValue).sum() - currentBytes;
         long inNamespace = reserved.getOrDefault(namespace, 0L) - currentBytes;
         // Report the limit that leaves less room.
-        var tightest = wanted.namespaceBytes() - inNamespace < wanted.poolBytes() - inPool
+        var tightest = wanted.namespaceLimitBytes() - inNamespace < wanted.poolLimitBytes() - inPool
                 ? new TopicCommandOutcome.ReserveTooLarge(
-                        wanted.bytes(), namespace, wanted.namespaceBytes(), inNamespace)
-                : new TopicCommandOutcome.ReserveTooLarge(wanted.bytes(), "", wanted.poolBytes(), inPool);
+                        wanted.bytes(), namespace, wanted.namespaceLimitBytes(), inNamespace)
+                : new TopicCommandOutcome.ReserveTooLarge(wanted.bytes(), "", wanted.poolLimitBytes(), inPool);
         return wanted.bytes() > tightest.limitBytes() - tightest.bytesReservedByOtherTopics()
                 ? Optional.of(tightest)
                 : Optional.empty();
@@ -432,14 +432,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
         nextId = Math.incrementExact(nextId);
         totalQueueCount += topic.queueCount();
-        publish(topic);
+        addCreatedTopic(topic);
         if (topic.changedMillis() != 0) {
             settingsChangeCount.incrementAndGet();
         }
         return new TopicCommandOutcome.Created(topic);
     }
 
-    private void publish(TopicView topic) {
+    private void addCreatedTopic(TopicView topic) {
         put(topic);
         dirtyIds.add(topic.topicId());
         pendingChanges.add(new Change.Created(topic, ++appliedVersion));
@@ -467,7 +467,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         TopicSettings settings = command.settings();
-        if (command.copiedFromOtherBrokerGroup() && !settings.isNewerThan(before.sharedSettings())) {
+        if (command.copiedFromOtherBrokerGroup() && !settings.isNewerThan(before.clusterWideSettings())) {
             return new TopicCommandOutcome.Altered(before);
         }
         Optional<TopicCommandOutcome> tooLarge =
@@ -478,7 +478,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         long changedMillis = before.changedMillis();
         if (command.copiedFromOtherBrokerGroup()) {
             changedMillis = settings.changedMillis();
-        } else if (settings.hasSharedSettings()) {
+        } else if (settings.hasClusterWideSettings()) {
             changedMillis =
                     SettingsTimestamp.afterOperatorChange(changedMillis, settings.changedMillis(), entryTimeMillis);
         }
@@ -498,7 +498,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.permission().orElse(before.permission()),
                 before.isFifo() && type == TopicType.FIFO ? groupQueues : 0,
                 changedMillis,
-                before.oldRetentionAfter(settings, entryTimeMillis),
+                before.retentionGracePeriodAfter(settings, entryTimeMillis),
                 0,
                 settings.reserveBytesOr(before.reserveBytes()));
         if (more > 0) {
@@ -579,13 +579,13 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         removeFromDeleted(topic);
         long changedMillis = topic.changedMillis();
         if (command.action() == UndoWindow.Action.REPLACE) {
-            changedMillis = SettingsTimestamp.ofReplacement(
+            changedMillis = SettingsTimestamp.changeMillisOfReplacement(
                     changedMillis, other == null ? 0 : other.changedMillis(), command.settingsMillisOrNonce());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.restorableUntilMillis()));
         }
         boolean renamed = !topic.name().equals(command.name());
         restoreListeners.forEach(listener -> listener.onRestored(topic.topicId(), renamed, entryTimeMillis));
-        publish(topic.restoredAs(command.name(), changedMillis));
+        addCreatedTopic(topic.restoredAs(command.name(), changedMillis));
         settingsChangeCount.incrementAndGet();
         return Result.DONE;
     }
@@ -655,7 +655,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         boolean plain = stored.whenFull().isEmpty() && stored.hasOnlyFeatureLevel2Attributes();
         byte[] settings = plain ? new byte[0] : stored.encode();
         return ByteBuffer.allocate(13 + settings.length + name.length)
-                .put(plain ? LAYOUT_VERSION : LAYOUT_VERSION_SETTINGS)
+                .put(plain ? LAYOUT_VERSION : LAYOUT_VERSION_WITH_SETTINGS)
                 .putInt(topic.queueCount())
                 .putLong(topic.retention().toMillis())
                 .put(settings)
@@ -674,19 +674,19 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 topic.fifoQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.fifoQueueCount()),
                 topic.changedMillis(),
                 topic.restorableUntilMillis(),
-                topic.oldRetention(),
-                Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::unchecked));
+                topic.retentionGracePeriod(),
+                Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::withoutLimits));
     }
 
     private static TopicView decode(int topicId, byte[] value) {
-        if (value.length < 13 || (value[0] != LAYOUT_VERSION && value[0] != LAYOUT_VERSION_SETTINGS)) {
+        if (value.length < 13 || (value[0] != LAYOUT_VERSION && value[0] != LAYOUT_VERSION_WITH_SETTINGS)) {
             throw new IllegalStateException("topic " + topicId + " is stored in an unknown layout");
         }
         ByteBuffer source = ByteBuffer.wrap(value, 1, value.length - 1);
         int queueCount = source.getInt();
         Duration retention = Duration.ofMillis(source.getLong());
         Optional<TopicSettings> settings =
-                value[0] == LAYOUT_VERSION_SETTINGS ? Optional.of(TopicSettings.decode(source)) : Optional.empty();
+                value[0] == LAYOUT_VERSION_WITH_SETTINGS ? Optional.of(TopicSettings.decode(source)) : Optional.empty();
         String name = StandardCharsets.UTF_8.decode(source).toString();
         return new TopicView(
                 name,
@@ -698,7 +698,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.flatMap(TopicSettings::permission).orElse(TopicPermission.READ_WRITE),
                 settings.map(stored -> stored.fifoQueueCount().orElse(0)).orElse(0),
                 settings.map(TopicSettings::changedMillis).orElse(0L),
-                settings.map(TopicSettings::oldRetention).orElse(RetentionGracePeriod.NONE),
+                settings.map(TopicSettings::retentionGracePeriod).orElse(RetentionGracePeriod.NONE),
                 settings.map(TopicSettings::restorableUntilMillis).orElse(0L),
                 settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L));
     }

@@ -20,9 +20,9 @@ import java.util.OptionalInt;
  * @param whenFull the policy for when the log is full and the topic has unread messages
  * @param fifoQueueCount the number of queues that message groups are hashed over, or 0 for all. A message group never
  *     moves to an added queue, because new messages could then overtake its older ones
- * @param changedMillis the modification time of the {@link #sharedSettings} settings; see
+ * @param changedMillis the modification time of the {@link #clusterWideSettings} settings; see
  *     {@link io.argosy.broker.state.command.SettingsTimestamp}
- * @param oldRetention the previous retention, which applies for a grace period after the retention was shortened
+ * @param retentionGracePeriod the previous retention, which applies for a grace period after the retention was shortened
  * @param restorableUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
  * @param reserveBytes the part of the reserve pool that is set aside for the topic's unread messages; 0 if none
  */
@@ -36,12 +36,12 @@ public record TopicView(
         TopicPermission permission,
         int fifoQueueCount,
         long changedMillis,
-        RetentionGracePeriod oldRetention,
+        RetentionGracePeriod retentionGracePeriod,
         long restorableUntilMillis,
         long reserveBytes) {
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */
-    public TopicSettings sharedSettings() {
+    public TopicSettings clusterWideSettings() {
         return new TopicSettings(
                         Optional.of(whenFull),
                         Optional.of(retention),
@@ -50,7 +50,7 @@ public record TopicView(
                         OptionalInt.empty(),
                         OptionalInt.empty(),
                         changedMillis)
-                .withReserve(Optional.of(TopicReserve.unchecked(reserveBytes)));
+                .withReserve(Optional.of(TopicReserve.withoutLimits(reserveBytes)));
     }
 
     /** Returns whether sends are rejected once the topic's unread messages fill its reserve, or its share if it has none. */
@@ -60,16 +60,17 @@ public record TopicView(
 
     /** Returns the retention at that time. After it is shortened, the old one applies for a grace period. */
     public Duration retentionAt(long millis) {
-        return millis < oldRetention.untilMillis() ? oldRetention.retention() : retention;
+        return millis < retentionGracePeriod.untilMillis() ? retentionGracePeriod.retention() : retention;
     }
 
     /** Returns the grace period in which the previous, longer retention still applies after the change. */
-    RetentionGracePeriod oldRetentionAfter(TopicSettings change, long entryTimeMillis) {
+    RetentionGracePeriod retentionGracePeriodAfter(TopicSettings change, long entryTimeMillis) {
         Duration wanted = change.retention().orElse(retention);
         Duration counts = retentionAt(entryTimeMillis);
-        long untilMillis = change.oldRetention().untilMillis();
+        long untilMillis = change.retentionGracePeriod().untilMillis();
         if (change.retention().isEmpty() || (untilMillis != 0 && wanted.equals(retention))) {
-            return oldRetention; // A retried command must not prolong the time for which the old retention applies.
+            return retentionGracePeriod; // A retried command must not prolong the time for which the old retention
+                                         // applies.
         }
         return untilMillis != 0 && wanted.compareTo(counts) < 0
                 ? new RetentionGracePeriod(untilMillis, counts)
@@ -80,7 +81,7 @@ public record TopicView(
      * Returns the internal consumer group that redrives this topic; empty unless the topic is a dead-letter queue. It
      * counts as a reader even before the first redrive creates it.
      */
-    public Optional<String> redriveGroup() {
+    public Optional<String> redriveConsumerGroup() {
         return ResourceNames.isDlqTopic(name)
                 ? Optional.of(ResourceNames.REDRIVE_PREFIX + name.substring(ResourceNames.DEAD_LETTER_PREFIX.length()))
                 : Optional.empty();
@@ -102,7 +103,7 @@ public record TopicView(
                 permission,
                 fifoQueueCount,
                 changedMillis,
-                oldRetention,
+                retentionGracePeriod,
                 restorableUntilMillis,
                 newReserveBytes);
     }
@@ -126,7 +127,7 @@ public record TopicView(
                 permission,
                 fifoQueueCount,
                 changed,
-                oldRetention,
+                retentionGracePeriod,
                 deletedUntil,
                 reserveBytes);
     }

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 class AccessAuditorTest {
 
     private Instant now = Instant.parse("2026-01-31T12:00:00Z");
-    private final List<ChangeNote> notes = new ArrayList<>();
+    private final List<ChangeNote> auditEvents = new ArrayList<>();
     private final AccessAuditor auditor = new AccessAuditor(() -> now);
 
     AccessAuditorTest() {
-        auditor.setSink(notes::add);
+        auditor.setSink(auditEvents::add);
     }
 
     private static PassedOnBy operator(String user) {
@@ -26,10 +26,10 @@ class AccessAuditorTest {
     }
 
     private List<String> auditEventTexts() {
-        List<String> texts = notes.stream()
+        List<String> texts = auditEvents.stream()
                 .map(note -> (note.getBy().getUser() + " " + note.getAction() + " " + note.getResource()).strip())
                 .toList();
-        notes.clear();
+        auditEvents.clear();
         return texts;
     }
 
@@ -59,7 +59,7 @@ class AccessAuditorTest {
     void rejectionIsAuditedWithCommandAndReason() {
         auditor.recordDenial(operator("anna"), "ListChanges", "", "lacks the right");
 
-        assertThat(notes).singleElement().satisfies(note -> {
+        assertThat(auditEvents).singleElement().satisfies(note -> {
             assertThat(note.getKind()).isEqualTo(NoteKind.NOTE_KIND_REFUSED);
             assertThat(note.getAction()).isEqualTo("list changes");
             assertThat(note.getDetails()).isEqualTo("lacks the right");
@@ -82,7 +82,7 @@ class AccessAuditorTest {
         for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + i, "no");
         }
-        assertThat(notes).hasSize(AccessAuditor.EVENTS_PER_CALLER_MAX - 4);
+        assertThat(auditEvents).hasSize(AccessAuditor.EVENTS_PER_CALLER_MAX - 4);
     }
 
     @Test
@@ -90,22 +90,22 @@ class AccessAuditorTest {
         for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordFailedLogin("10.0.0.1:" + i, "user-" + i, "no");
         }
-        assertThat(notes).hasSize(AccessAuditor.EVENTS_PER_CALLER_MAX);
-        assertThat(notes.get(AccessAuditor.EVENTS_PER_CALLER_MAX - 1).getDetails())
+        assertThat(auditEvents).hasSize(AccessAuditor.EVENTS_PER_CALLER_MAX);
+        assertThat(auditEvents.get(AccessAuditor.EVENTS_PER_CALLER_MAX - 1).getDetails())
                 .contains("more of this is not noted");
 
         for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordFailedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");
         }
-        assertThat(notes).hasSize(AccessAuditor.EVENTS_MAX + 1).allMatch(note -> note.getSerializedSize() < 300);
-        assertThat(notes.get(AccessAuditor.EVENTS_MAX).getAction())
+        assertThat(auditEvents).hasSize(AccessAuditor.EVENTS_MAX + 1).allMatch(note -> note.getSerializedSize() < 300);
+        assertThat(auditEvents.get(AccessAuditor.EVENTS_MAX).getAction())
                 .as("that some are left out is noted itself")
                 .isEqualTo("leave out notes");
         auditor.recordRead(operator("anna"), "orders");
-        assertThat(notes).hasSize(AccessAuditor.EVENTS_MAX + 2);
+        assertThat(auditEvents).hasSize(AccessAuditor.EVENTS_MAX + 2);
 
         now = now.plus(Duration.ofHours(1));
         auditor.recordFailedLogin("10.0.0.9:1", "anna", "no");
-        assertThat(notes.get(AccessAuditor.EVENTS_MAX + 2).getAction()).isEqualTo("log in");
+        assertThat(auditEvents.get(AccessAuditor.EVENTS_MAX + 2).getAction()).isEqualTo("log in");
     }
 }

@@ -73,7 +73,7 @@ class ClientAuthorizerTest {
 
     private static AuthenticationResult identifyRemoting(ClientAuthorizer authorizer, String secret, boolean operator)
             throws GeneralSecurityException {
-        return authorizer.identify(
+        return authorizer.authenticate(
                 "shop", copyFromUtf8(SIGNED_TEXT), Base64.getEncoder().encodeToString(signature(secret)), operator);
     }
 

@@ -15,7 +15,7 @@ class FailedLoginCounterTest {
     }
 
     @Test
-    void fiveConsecutiveWrongSecretsReturnAdvice() {
+    void troubleshootingHintIsReturnedAfterFiveConsecutiveFailedLogins() {
         failLogins(5);
 
         assertThat(counter.onFailure("10.0.0.1", "anna").orElse("")).contains("after 5 consecutive wrong secrets");

@@ -75,7 +75,7 @@ final class ArchiverTest {
     }
 
     private void sealTimelineForTakeOver(ArchivingReplica replica) throws IOException {
-        archive.seal(timelineOf(replica).id(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+        archive.seal(timelineOf(replica).id(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.nowMillis()));
     }
 
     @Test
@@ -107,7 +107,7 @@ final class ArchiverTest {
         assertThat(replica.status().getState()).isEqualTo(State.OFF);
         assertThat(replica.status().getLagMillis()).isZero();
 
-        archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+        archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.nowMillis()));
         replica.runFor(ofMinutes(1).plus(SETTLE_TIME));
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
@@ -132,7 +132,7 @@ final class ArchiverTest {
         store.setFaults((operation, key) -> {
             if (operation == Operation.CREATE) {
                 try {
-                    archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+                    archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.nowMillis()));
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -148,7 +148,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void sealDetectedDuringExpiryFencesTheGroupImmediately() throws IOException {
+    void takeOverDetectedDuringBackupExpiryFencesTheBrokerGroupImmediately() throws IOException {
         ArchivingReplica replica = startWithBackup();
         UUID timeline = timelineOf(replica).id();
         // Only the search for expired timelines lists the broker group's directory. No task starts after it.
@@ -156,7 +156,7 @@ final class ArchiverTest {
             if (key.equals("g1/")) {
                 replica.ioStalled = true;
                 try {
-                    archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+                    archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.nowMillis()));
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -183,7 +183,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void lagGrowsWhileTheStoreIsDownAndEndsAfterwards() {
+    void backupLagGrowsDuringAnObjectStoreOutageAndThenClears() {
         ArchivingReplica replica = startWithBackup();
         store.setFaults(STORE_DOWN);
         replica.commit(replica.dataCommand(1_000));
@@ -255,10 +255,10 @@ final class ArchiverTest {
     }
 
     @Test
-    void resumesAfterAGapWithANewCheckpoint() throws IOException {
+    void backupResumesWithANewCheckpointAfterUnarchivedEntriesAreTrimmed() throws IOException {
         ArchivingReplica replica = startWithBackup();
         replica.commit(replica.dataCommand(10));
-        replica.commit(new TrimLog(replica.millis(), replica.raft.status().appliedIndex()));
+        replica.commit(new TrimLog(replica.nowMillis(), replica.raft.status().appliedIndex()));
 
         replica.runFor(SETTLE_TIME);
 
@@ -295,7 +295,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void resetAfterDivergenceLeavesOneOpenTimelineAndFencesNoGroup() throws IOException {
+    void resettingADivergedBackupStartsANewTimelineWithoutFencing() throws IOException {
         ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
         commitEntryAndSettle(other);
@@ -334,7 +334,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void backupResetByACloneDoesNotFenceADivergedGroup() throws IOException {
+    void backupResetByAClonedClusterDoesNotFenceTheDivergedCluster() throws IOException {
         ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
         commitEntryAndSettle(other);
@@ -351,7 +351,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void emptiedStoreIsReportedInsteadOfFilledAgain() {
+    void wipedObjectStoreIsReportedAsDiverged() {
         ArchivingReplica before = startWithBackup();
 
         var replica =
@@ -391,7 +391,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void directoryThatIsUnmountedUnderAWritingLeaderIsReportedUntilItIsMountedAgain() throws IOException {
+    void unmountedBackupDirectoryIsReportedUntilRemounted() throws IOException {
         ArchivingReplica replica = startWithBackup();
         long archivedIndex = replica.status().getArchivedIndex();
         Map<String, byte[]> unmounted = removeAllStoreObjects();
@@ -412,7 +412,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void storeThatIsEmptiedUnderAnIdleLeaderIsReportedUntilTheBackupIsReset() throws IOException {
+    void idleLeaderReportsAWipedObjectStoreUntilTheBackupIsReset() throws IOException {
         ArchivingReplica replica = startWithBackup();
         removeAllStoreObjects();
 
@@ -443,7 +443,7 @@ final class ArchiverTest {
     void expiredJournalRecordsAreNotReportedAsCorruption() {
         ArchivingReplica replica = startWithBackup();
         for (int day = 0; day < 5; day++) {
-            replica.commit(new TrimLog(replica.millis(), replica.status().getArchivedIndex()));
+            replica.commit(new TrimLog(replica.nowMillis(), replica.status().getArchivedIndex()));
             replica.advanceClockWithoutRunningTasks(ofDays(1));
             commitEntryAndSettle(replica);
             replica.runFor(ofMinutes(2));
@@ -455,7 +455,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void recoveredGroupForksTheTimelineAndFencesTheOldEpoch() throws IOException {
+    void forcedRecoveryForksTheBackupTimelineAndFencesTheOldReplicas() throws IOException {
         ArchivingReplica lost = startWithBackup();
         List<LogEntry> survived = lost.raft.entries();
         commitEntryAndSettle(lost);
@@ -512,7 +512,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void secondHandOverDoesNotRelyOnTheFirst() {
+    void secondHandOverDoesNotInheritTheCompletedStatusOfTheFirst() {
         ArchivingReplica replica = startWithBackup();
         replica.configureBackup(Action.HAND_OVER, Duration.ZERO);
         replica.runFor(SETTLE_TIME);
@@ -545,7 +545,7 @@ final class ArchiverTest {
         replica.runFor(SETTLE_TIME);
 
         assertThat(uncheckedMillis).isEqualTo(firstMillis);
-        assertThat(replica.millis() - replica.status().getRestorableFromMillis())
+        assertThat(replica.nowMillis() - replica.status().getRestorableFromMillis())
                 .isBetween(ofDays(2).toMillis(), ofDays(3).toMillis());
     }
 
@@ -560,7 +560,7 @@ final class ArchiverTest {
 
         replica.advanceClockWithoutRunningTasks(ofDays(1));
         replica.runFor(SETTLE_TIME);
-        String damage = replica.state.backup().current().progress().corruption();
+        String damage = replica.state.backup().current().progress().detectedCorruption();
         replica.configureBackup(Action.RESET, Duration.ZERO);
         replica.runFor(SETTLE_TIME);
         replica.advanceClockWithoutRunningTasks(ofDays(1));
@@ -569,11 +569,11 @@ final class ArchiverTest {
         assertThat(damage).contains(chunk);
         assertThat(replica.status().getDamage()).isEmpty();
         assertThat(replica.status().getVerifiedMillis())
-                .isGreaterThan(replica.millis() - ofMinutes(1).toMillis());
+                .isGreaterThan(replica.nowMillis() - ofMinutes(1).toMillis());
     }
 
     @Test
-    void alteredCheckpointPieceIsNoLongerReusedAndIsReportedUntilItExpires() throws IOException {
+    void corruptCheckpointObjectIsReportedAndNotReusedByLaterCheckpoints() throws IOException {
         ArchivingReplica replica = start(List.of(), 0);
         replica.snapshotsAreIdentical = true;
         enableBackup(replica);
@@ -593,7 +593,8 @@ final class ArchiverTest {
         commitEntryAndSettle(replica);
         var verified = archive.verify(true, VerificationProgress.NONE);
         assertThat(verified.timelines().get(0).periods()).hasSize(1);
-        assertThat(replica.status().getVerifiedMillis()).isGreaterThan(replica.millis() - 2 * SETTLE_TIME.toMillis());
+        assertThat(replica.status().getVerifiedMillis())
+                .isGreaterThan(replica.nowMillis() - 2 * SETTLE_TIME.toMillis());
         assertThat(replica.status().getDamage()).contains(piece);
 
         replica.advanceClockWithoutRunningTasks(ofDays(3));
@@ -635,7 +636,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void verificationEndsWithItsSession() {
+    void disablingTheBackupStopsARunningVerification() {
         ArchivingReplica replica = startWithBackup();
         List<String> laterRequests = new ArrayList<>();
 
@@ -694,10 +695,10 @@ final class ArchiverTest {
     }
 
     @Test
-    void storeProbeRejectsOnlyTheFencedGroupUntilItsSuccessorStartsATimeline() throws IOException {
+    void objectStoreCheckAfterATakeOverRejectsTheOldPrimaryButNotTheNewPrimary() throws IOException {
         ArchivingReplica leader = startWithBackup();
         sealTimelineForTakeOver(leader);
-        StoreProbe probe = leader.archiver.probe();
+        StoreProbe probe = leader.archiver.storeProbe();
 
         var fenced = probe.probeAsLeader(leader.raft.status().groupUuid().orElseThrow(), probe::probeAsFollower);
         var promotedCopy = probe.probeAsLeader(new UUID(8, 8), probe::probeAsFollower);
@@ -708,21 +709,22 @@ final class ArchiverTest {
     }
 
     @Test
-    void storeProbeDetectsAReplicaWithADifferentStoreAndAnotherClustersBackup() {
+    void objectStoreCheckDetectsMismatchedStoresAndAnotherClustersBackup() {
         ArchivingReplica leader = startWithBackup();
         var elsewhere = new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, List.of(), 0);
         List<String> keys = store.keys();
         UUID groupUuid = leader.raft.status().groupUuid().orElseThrow();
 
-        var otherStore = leader.archiver.probe().probeAsLeader(groupUuid, probe -> {
-            var response = elsewhere.archiver.probe().probeAsFollower(probe);
+        var otherStore = leader.archiver.storeProbe().probeAsLeader(groupUuid, probe -> {
+            var response = elsewhere.archiver.storeProbe().probeAsFollower(probe);
             elsewhere.runFor(Duration.ZERO);
             return response;
         });
         var otherCluster = leader.archiver
-                .probe()
+                .storeProbe()
                 .probeAsLeader(new UUID(7, 7), probe -> CompletableFuture.completedFuture(Optional.empty()));
-        var sameStore = leader.archiver.probe().probeAsLeader(groupUuid, leader.archiver.probe()::probeAsFollower);
+        var sameStore =
+                leader.archiver.storeProbe().probeAsLeader(groupUuid, leader.archiver.storeProbe()::probeAsFollower);
         leader.runFor(Duration.ZERO);
 
         assertThat(otherStore.join().orElseThrow()).contains("All replicas need the same bucket");

@@ -111,11 +111,11 @@ final class ArchivingReplica implements ScheduledTaskThread {
                         () -> nowMillis * 1_000_000),
                 this);
         // A new leader begins with an entry of its own.
-        commit(new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0)));
+        commit(new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT_NUMBER, ByteBuffer.allocate(0)));
         leadershipListeners.forEach(Runnable::run);
     }
 
-    long millis() {
+    long nowMillis() {
         return nowMillis;
     }
 
@@ -133,9 +133,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
     CompletableFuture<Outcome<Optional<String>>> requestBackupChange(
             ConfigureBackup.Action action, boolean acceptTwoPrimaries) {
         return archiver.control()
-                .change(
+                .applyChangeRequest(
                         new BackupControl.Request(action, Duration.ZERO, acceptTwoPrimaries),
-                        archiver.probe()::probeAsFollower);
+                        archiver.storeProbe()::probeAsFollower);
     }
 
     /** Returns a command of about the given size, at most 60,000 bytes, that a closed fence rejects. */

@@ -44,7 +44,7 @@ final class BackupSafeguardsTest {
     private static final Duration SETTLE_TIME = ofSeconds(12);
     private static final FaultPolicy STORE_DOWN = (operation, key) -> Fault.DROP_REQUEST;
     private static final UUID OTHER_UUID = new UUID(7, 7);
-    private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, OTHER_UUID, 1);
+    private static final Seal TAKE_OVER_SEAL = new Seal(Seal.Reason.TAKE_OVER, OTHER_UUID, 1);
 
     @TempDir
     private Path directory;
@@ -68,7 +68,7 @@ final class BackupSafeguardsTest {
     }
 
     private void raiseFeatureLevel() {
-        replica.commit(new RaiseFeatureLevel(replica.millis(), Feature.LEVEL_SUPPORTED));
+        replica.commit(new RaiseFeatureLevel(replica.nowMillis(), Feature.LEVEL_SUPPORTED));
     }
 
     /** Runs a change, and returns its error or an empty string. */
@@ -106,7 +106,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void handOverMarkCoversAllAckedEntriesAndSurvivesARestartAndARetry() throws IOException {
+    void recordedHandOverIndexCoversAllAckedEntriesAndSurvivesARestart() throws IOException {
         replica.commit(replica.dataCommand(10));
         long acknowledged = replica.raft.status().appliedIndex();
         HandOverMark mark = handOver();
@@ -122,7 +122,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void belowTheFeatureLevelHandOverWritesNoMarkButCancellingItNeedsTheStore() throws IOException {
+    void cancellingAHandOverRequiresTheObjectStoreEvenBelowTheFeatureLevel() throws IOException {
         rejectionMessageOf(Action.HAND_OVER, false);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
         assertThat(journalHead().handOverIndex()).isEmpty();
@@ -165,14 +165,14 @@ final class BackupSafeguardsTest {
     @ParameterizedTest
     @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
     void backupChangeFailsAfterAPreviouslyUndetectedTakeOver(Action action) throws IOException {
-        archive.sealIfHandOverActive(handOver(), TAKE_OVER);
+        archive.sealIfHandOverActive(handOver(), TAKE_OVER_SEAL);
 
         assertThat(rejectionMessageOf(action, true)).contains("taken over");
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
     @Test
-    void handOverMarkIsWithdrawnWhenTheStoreRecoversAfterAForcedCancellation() throws IOException {
+    void forcedHandOverCancellationIsRecordedOnceTheObjectStoreRecovers() throws IOException {
         handOver();
         store.setFaults(STORE_DOWN);
         assertThat(rejectionMessageOf(Action.CANCEL_HAND_OVER, true)).isEmpty();
@@ -184,7 +184,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void termChangeDuringHandOverCancellationKeepsTheFenceAndWritesANewMark() throws IOException {
+    void termChangeDuringCancellationLeavesTheHandOverInEffect() throws IOException {
         handOver();
         var outcome = replica.requestBackupChange(Action.CANCEL_HAND_OVER, false);
         replica.term += 2;
@@ -195,7 +195,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void resetDoesNotLiftAFenceThatWasRequestedDuringItsChecks() {
+    void backupResetDoesNotUndoAConcurrentHandOver() {
         raiseFeatureLevel();
         var reset = replica.requestBackupChange(Action.RESET, false);
 
@@ -206,8 +206,8 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void timelineSealFencesWritesBeforeItIsReplicated() throws IOException {
-        archive.seal(timeline, TAKE_OVER);
+    void detectedTakeOverFencesWritesEvenIfTheLogRejectsProposals() throws IOException {
+        archive.seal(timeline, TAKE_OVER_SEAL);
         replica.raft.rejectProposalsWith(new ProposeResult.Busy("the log is full"));
 
         replica.runFor(SETTLE_TIME);
@@ -216,22 +216,22 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void unreadableTimelineDoesNotHideTheTakeOverOfADisabledBackup() throws IOException {
+    void reenablingTheBackupDetectsATakeOverDespiteACorruptTimeline() throws IOException {
         rejectionMessageOf(Action.DISABLE, false);
         store.overwrite("g1/" + OTHER_UUID + "/journal/0000000000000000001", new byte[1]);
-        archive.seal(timeline, TAKE_OVER);
+        archive.seal(timeline, TAKE_OVER_SEAL);
 
         assertThat(rejectionMessageOf(Action.ENABLE, false)).contains("unreadable");
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
     @Test
-    void takeOverStartsNoTimelineInTheStoreOfAnotherCluster() throws IOException {
+    void takeOverWritesNothingToAnotherClustersBackupStore() throws IOException {
         InMemoryStore foreign = new InMemoryStore();
         new Archive(foreign, ArchiveKeys.NONE, "g1")
                 .openWriter(OTHER_UUID, new TimelineOwner(OTHER_UUID, 0), new LogPosition(0, 0, 1, 0), 1);
         List<String> keys = foreign.keys();
-        replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
+        replica.commit(new MarkRestored(replica.nowMillis(), 1 << 20, Optional.of(timeline)));
 
         replica = start(foreign, replica.raft.entries());
         replica.runFor(SETTLE_TIME);
@@ -242,7 +242,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void lossOfConditionalWritesIsDetectedWithinADayAndByANewLeader() {
+    void objectStoreThatStopsEnforcingConditionalWritesIsDetected() {
         store.setFaults((operation, key) -> {
             try {
                 if (operation == Operation.CREATE) {
@@ -284,7 +284,7 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void oldTimelineIsKeptAnHourAfterTheBackupWindowShrinksDespiteDisableAndReset() throws IOException {
+    void backupResetDoesNotBypassTheGracePeriodOfAShortenedBackupWindow() throws IOException {
         raiseFeatureLevel();
         rejectionMessageOf(Action.DISABLE, false);
         replica.configureBackup(Action.ENABLE, ofMinutes(1));
@@ -299,13 +299,14 @@ final class BackupSafeguardsTest {
     @Test
     void restoreSuspendsBackupExpiryOnlyIfTheFeatureLevelSupportsIt() {
         replica.configureBackup(Action.ALTER, ofMinutes(1));
-        replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
-        assertThat(replica.state.backup().current().graceUntilMillis()).isZero();
+        replica.commit(new MarkRestored(replica.nowMillis(), 1 << 20, Optional.of(timeline)));
+        assertThat(replica.state.backup().current().expirySuspendedUntilMillis())
+                .isZero();
 
         raiseFeatureLevel();
-        replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
+        replica.commit(new MarkRestored(replica.nowMillis(), 1 << 20, Optional.of(timeline)));
         assertThat(replica.status().getGraceUntilMillis())
-                .isEqualTo(replica.millis() + ofHours(1).toMillis());
+                .isEqualTo(replica.nowMillis() + ofHours(1).toMillis());
     }
 
     @Test

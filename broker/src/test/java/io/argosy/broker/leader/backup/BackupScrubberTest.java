@@ -36,7 +36,7 @@ final class BackupScrubberTest {
 
     private ArchivingReplica startWithBackup(long rate, int level) {
         ArchivingReplica replica = start(rate, List.of());
-        replica.commit(new RaiseFeatureLevel(replica.millis(), level));
+        replica.commit(new RaiseFeatureLevel(replica.nowMillis(), level));
         replica.configureBackup(ConfigureBackup.Action.ENABLE, ofDays(2));
         for (int i = 0; i < 30; i++) {
             replica.commit(replica.dataCommand(10));
@@ -46,7 +46,7 @@ final class BackupScrubberTest {
         return replica;
     }
 
-    private ArchivingReplica nextLeader(ArchivingReplica replica, long rate) {
+    private ArchivingReplica startNextLeader(ArchivingReplica replica, long rate) {
         return start(rate, replica.raft.entries());
     }
 
@@ -76,7 +76,7 @@ final class BackupScrubberTest {
         assertThat(isBackupIntact()).isFalse();
 
         for (int leader = 0; leader < 2; leader++) {
-            replica = nextLeader(replica, oneObjectPerSecond);
+            replica = startNextLeader(replica, oneObjectPerSecond);
             replica.runFor(ofSeconds(35));
         }
 
@@ -96,12 +96,12 @@ final class BackupScrubberTest {
         assertThat(replica.status().getDamage()).contains(chunk, "cannot be uploaded again");
 
         store.setFaults(InMemoryStore.FaultPolicy.NONE);
-        replica = nextLeader(replica, 0);
+        replica = startNextLeader(replica, 0);
         replica.advanceClockWithoutRunningTasks(ofHours(2));
         replica.runFor(ofSeconds(20));
         assertThat(replica.status().getDamage()).contains(chunk, "affects entries");
 
-        replica = nextLeader(replica, 1 << 20);
+        replica = startNextLeader(replica, 1 << 20);
         replica.runFor(ofSeconds(20));
         replica.advanceClockWithoutRunningTasks(ofHours(2));
         replica.runFor(ofSeconds(20));

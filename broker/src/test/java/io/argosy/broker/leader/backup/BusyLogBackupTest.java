@@ -42,11 +42,11 @@ final class BusyLogBackupTest {
         replica = new ArchivingReplica(store, BackupConfig.DEFAULT, directory, List.of(), 0);
     }
 
-    private long write(int bytes) {
+    private long appendFillerEntries(int bytes) {
         for (int written = 0; written < bytes; written += ENTRY_BYTES) {
             // The outcome of an unknown audit event fills the log without changing the state.
             long unknownEvent = Long.MAX_VALUE - replica.raft.status().lastIndex();
-            replica.commit(new RecordAuditEvent(replica.millis(), unknownEvent, ByteBuffer.allocate(ENTRY_BYTES)));
+            replica.commit(new RecordAuditEvent(replica.nowMillis(), unknownEvent, ByteBuffer.allocate(ENTRY_BYTES)));
         }
         return replica.raft.status().appliedIndex();
     }
@@ -57,15 +57,15 @@ final class BusyLogBackupTest {
     }
 
     @Test
-    void becomesRestorableWithoutAGapIfRetentionOvertakesTheFirstUpload() throws IOException {
-        long oldIndex = write(1);
+    void logTrimDuringTheFirstUploadLeavesNoBackupGap() throws IOException {
+        long oldIndex = appendFillerEntries(1);
         // The oldest entries stay unreadable until retention has deleted them.
         replica.raft.makeUnreadableUpTo(oldIndex);
         enableBackup();
-        replica.commit(new TrimLog(replica.millis(), oldIndex));
+        replica.commit(new TrimLog(replica.nowMillis(), oldIndex));
         replica.raft.makeUnreadableUpTo(0);
 
-        long newIndex = write(1);
+        long newIndex = appendFillerEntries(1);
         replica.runFor(SETTLE_TIME.multipliedBy(2));
 
         JournalHead head = new Archive(store, ArchiveKeys.NONE, "g1")
@@ -82,10 +82,10 @@ final class BusyLogBackupTest {
     }
 
     @Test
-    void uploadPausesWhileTheBackupIsCurrent() {
+    void uploadsAreThrottledWhileTheBackupIsCaughtUp() {
         enableBackup();
 
-        long index = write(1_000_000);
+        long index = appendFillerEntries(1_000_000);
         replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
@@ -95,11 +95,11 @@ final class BusyLogBackupTest {
     }
 
     @Test
-    void onlyTheLastChunkOfABacklogIsUploadedWithPauses() {
+    void onlyTheLastChunkOfAnUploadBacklogIsThrottled() {
         enableBackup();
 
         // Two full chunks, and a rest that is too small for a pause.
-        long index = write(16_900_000);
+        long index = appendFillerEntries(16_900_000);
         replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
@@ -109,7 +109,7 @@ final class BusyLogBackupTest {
     }
 
     @Test
-    void backlogIsReadIntoReusedBuffersThatOutliveFailedUploads() throws IOException {
+    void bufferReuseDoesNotCorruptRetriedUploads() throws IOException {
         enableBackup();
         replica.raft.setCacheEnabled(false);
         long firstIndex = replica.raft.status().appliedIndex() + 1;
@@ -117,7 +117,7 @@ final class BusyLogBackupTest {
         store.setFaults(
                 (operation, key) -> key.contains("/log/") && failedOnce.add(key) ? Fault.DROP_REQUEST : Fault.NONE);
 
-        long lastIndex = write((ChunkPipeline.UPLOADS_MAX + 2) * ChunkBuilder.TARGET_BYTES);
+        long lastIndex = appendFillerEntries((ChunkPipeline.UPLOADS_MAX + 2) * ChunkBuilder.TARGET_BYTES);
         replica.runFor(SETTLE_TIME);
 
         assertThat(replica.raft.readBufferCount()).isEqualTo(ChunkPipeline.UPLOADS_MAX);
@@ -138,32 +138,32 @@ final class BusyLogBackupTest {
     @Test
     void chunksOfOneSecondShareAJournalRecord() {
         enableBackup();
-        long recordsBefore = countKeys("/journal/");
-        long chunksBefore = countKeys("/log/");
+        long recordsBefore = countObjectKeysContaining("/journal/");
+        long chunksBefore = countObjectKeysContaining("/log/");
 
         long index = 0;
         for (int i = 0; i < 5; i++) {
-            index = write(ChunkBuilder.TARGET_BYTES);
+            index = appendFillerEntries(ChunkBuilder.TARGET_BYTES);
             replica.runFor(Duration.ofMillis(200));
         }
         replica.runFor(Duration.ofMillis(300));
 
         assertThat(replica.status().getArchivedIndex()).isEqualTo(index);
-        assertThat(countKeys("/log/") - chunksBefore).isEqualTo(5);
-        assertThat(countKeys("/journal/") - recordsBefore)
+        assertThat(countObjectKeysContaining("/log/") - chunksBefore).isEqualTo(5);
+        assertThat(countObjectKeysContaining("/journal/") - recordsBefore)
                 .as("one record at once, and one a second later")
                 .isEqualTo(2);
     }
 
-    private long countKeys(String part) {
+    private long countObjectKeysContaining(String part) {
         return store.keys().stream().filter(key -> key.contains(part)).count();
     }
 
     @Test
-    void handOverIsUploadedWithoutPauses() {
+    void uploadsAreNotThrottledDuringAHandOver() {
         enableBackup();
 
-        write(1_000_000);
+        appendFillerEntries(1_000_000);
         replica.configureBackup(Action.HAND_OVER, Duration.ZERO);
         replica.runFor(SETTLE_TIME);
 

@@ -82,7 +82,7 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void atomicSendIsRejectedAfterRedeliveryAlthoughALateAcknowledgementIsAccepted() {
+    void receiptHandleFromBeforeARedeliveryIsValidForAckButNotForAtomicSend() {
         setAckTimeout(30);
         Message order = receive(true).messages().get(0);
         advanceTime(31);

@@ -47,8 +47,8 @@ class ConsumeServiceTest {
     private ConsumingFixture f = new ConsumingFixture();
 
     @AfterEach
-    void assertTermEndFreesMemory() {
-        f.assertTermEndFreesMemory();
+    void assertLeadershipLossFreesMemory() {
+        f.assertLeadershipLossFreesMemory();
     }
 
     // ---- receive and acknowledge ----
@@ -61,7 +61,7 @@ class ConsumeServiceTest {
         Sink received = f.call("c1", receiveRequest("g"));
 
         assertThat(received.ids()).containsExactlyInAnyOrder("M0-0", "M0-1", "M2-0");
-        assertThat(received.attempt(0)).isEqualTo(1);
+        assertThat(received.deliveryAttempt(0)).isEqualTo(1);
         assertThat(received.properties(0).getBodyDigest().getChecksum()).matches("[0-9A-F]{32}");
     }
 
@@ -74,7 +74,7 @@ class ConsumeServiceTest {
 
         assertThat(second.hasResponse()).isFalse();
         f.advanceTime(5_000);
-        assertThat(second.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(second.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
@@ -84,9 +84,9 @@ class ConsumeServiceTest {
         f.advanceTime(1_999);
         assertThat(waiting.hasResponse()).isFalse();
         f.advanceTime(1);
-        assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(waiting.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(f.call(f.client("c1").withWaitTime(6_000_000_000L), receiveRequest("g"))
-                        .receiveCode())
+                        .receiveStatusCode())
                 .isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
@@ -107,7 +107,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void pushConsumerGetsALargeResponseOnlyIfItCannotFillTheCache() {
+    void largeBatchesGoOnlyToPushConsumersWithSpareCacheCapacity() {
         f.publish(0, 300);
 
         assertThat(f.call("c1", pushRequest("g").setBatchSize(129)).messages()).hasSize(128);
@@ -126,7 +126,7 @@ class ConsumeServiceTest {
         f.loop.advance(Duration.ofMinutes(1));
         Sink again = f.call("c1", receiveRequest("g"));
         f.advanceTime(5_000);
-        assertThat(again.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(again.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(f.progress(0).baseOffset()).isEqualTo(1);
     }
 
@@ -172,7 +172,7 @@ class ConsumeServiceTest {
         f.advanceTime(10);
 
         assertThat(second.ids()).containsExactly("M0-0");
-        assertThat(second.attempt(0)).isEqualTo(2);
+        assertThat(second.deliveryAttempt(0)).isEqualTo(2);
         assertThat(f.ackCode("g", first.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.ackCode("g", second.handle(0))).isEqualTo(Code.OK);
     }
@@ -211,7 +211,7 @@ class ConsumeServiceTest {
 
         f.changeInvisibility("g", received.handle(0), 0);
 
-        assertThat(waiting.attempt(0)).isEqualTo(2);
+        assertThat(waiting.deliveryAttempt(0)).isEqualTo(2);
     }
 
     @Test
@@ -233,7 +233,7 @@ class ConsumeServiceTest {
         assertThat(repeated.changeInvisibilityCode()).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", pushRequest("g").setLongPollingTimeout(seconds(15)));
         f.advanceTime(10_000);
-        assertThat(waiting.attempt(0)).isEqualTo(2);
+        assertThat(waiting.deliveryAttempt(0)).isEqualTo(2);
     }
 
     @Test
@@ -269,7 +269,7 @@ class ConsumeServiceTest {
         f.advanceTime(1);
 
         assertThat(waiting.messages()).hasSize(3);
-        assertThat(waiting.attempt(0)).isEqualTo(1);
+        assertThat(waiting.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -283,7 +283,7 @@ class ConsumeServiceTest {
         Sink waiting = f.call("c2", pushRequest("g").setLongPollingTimeout(seconds(10)));
         f.advanceTime(7_000);
 
-        assertThat(waiting.attempt(0)).isEqualTo(2);
+        assertThat(waiting.deliveryAttempt(0)).isEqualTo(2);
     }
 
     // ---- attempt ids ----
@@ -299,7 +299,7 @@ class ConsumeServiceTest {
         Sink other = f.call("c1", pushRequest("g").setAttemptId("a2").setBatchSize(2));
 
         assertThat(again.ids()).isEqualTo(lost.ids());
-        assertThat(again.attempt(0)).isEqualTo(1);
+        assertThat(again.deliveryAttempt(0)).isEqualTo(1);
         assertThat(other.ids()).containsExactly("M0-2", "M0-3");
         assertThat(f.ackCode("g", again.handle(0))).isEqualTo(Code.OK);
         assertThat(f.call("c1", request).ids()).containsExactly("M0-1");
@@ -319,7 +319,7 @@ class ConsumeServiceTest {
 
         assertThat(again.ids()).containsExactly("M0-0");
         assertThat(other.ids()).containsExactly("M0-1", "M0-2", "M0-3");
-        assertThat(other.attempt(0)).isEqualTo(1);
+        assertThat(other.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -333,7 +333,7 @@ class ConsumeServiceTest {
         Sink again = f.call("c1", request);
 
         assertThat(again.ids()).containsExactly("M0-0");
-        assertThat(again.attempt(0)).isEqualTo(1);
+        assertThat(again.deliveryAttempt(0)).isEqualTo(1);
     }
 
     // ---- long polling ----
@@ -373,7 +373,7 @@ class ConsumeServiceTest {
 
         f.advanceTime(1);
 
-        assertThat(sink.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(sink.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
@@ -382,9 +382,9 @@ class ConsumeServiceTest {
         f.call("c1", receiveRequest("g"));
         f.call("c2", receiveRequest("g"));
 
-        assertThat(f.call("c3", receiveRequest("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(f.call("c3", receiveRequest("g")).receiveStatusCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(f.call("c3", receiveRequest("h")).hasResponse()).isFalse();
-        assertThat(f.call("c4", receiveRequest("h")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(f.call("c4", receiveRequest("h")).receiveStatusCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
@@ -404,17 +404,17 @@ class ConsumeServiceTest {
     @Test
     void messagesOfACancelledReceiveAreReleasedWithoutAnAttempt() {
         f.publish(0, 2);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink cancelled = f.call("c1", receiveRequest("g"));
         cancelled.cancel();
-        f.raft.holdReads(false);
+        f.raft.setReadsPaused(false);
         f.loop.runUntilIdle();
 
         Sink next = f.call("c2", receiveRequest("g"));
 
         assertThat(cancelled.hasResponse()).isFalse();
         assertThat(next.ids()).containsExactly("M0-0", "M0-1");
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -434,19 +434,19 @@ class ConsumeServiceTest {
 
         assertThat(next.hasResponse()).isTrue();
         assertThat(next.ids()).containsExactly("M0-0", "M0-1");
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
         assertThat(cancelled.responses).isEmpty();
     }
 
     /** As after a broken stream between replicas: the first answer finds that its call is over. */
     @Test
-    void messagesResentToARetriedRequestAreNotReleased() {
+    void cancelledReceiveDoesNotReleaseMessagesDeliveredToItsRetry() {
         f.publish(0, 1);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink first = f.call("c1", pushRequest("g").setAttemptId("a"));
         first.cancel();
         Sink second = f.call("c1", pushRequest("g").setAttemptId("a"));
-        f.raft.holdReads(false);
+        f.raft.setReadsPaused(false);
         f.loop.runUntilIdle();
 
         assertThat(second.ids()).containsExactly("M0-0");
@@ -457,9 +457,9 @@ class ConsumeServiceTest {
     // ---- leadership ----
 
     @Test
-    void deposedLeaderDoesNotRewindAPull() {
+    void deposedLeaderAnswersAnOutOfRangePullWithNotLeader() {
         f.publish(0, 1);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink pulled = f.pull(3, 0);
         assertThat(pulled.hasResponse()).isFalse();
 
@@ -472,11 +472,11 @@ class ConsumeServiceTest {
     @Test
     void messagesAreDeliveredOnlyAfterLeadershipIsConfirmed() {
         f.publish(0, 1);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink received = f.call("c1", receiveRequest("g"));
         assertThat(received.hasResponse()).isFalse();
 
-        f.raft.holdReads(false);
+        f.raft.setReadsPaused(false);
         f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
@@ -485,7 +485,7 @@ class ConsumeServiceTest {
     @Test
     void deposedLeaderDeliversNothing() {
         f.publish(0, 1);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink received = f.call("c1", receiveRequest("g"));
 
         f.raft.failReads();
@@ -527,12 +527,12 @@ class ConsumeServiceTest {
         f.raft.becomeLeader(1, false);
         f.loop.runUntilIdle();
         f.publish(0, 1);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         f.raft.becomeLeader(2, true);
         Sink received = f.call("c1", receiveRequest("g"));
         assertThat(received.hasResponse()).isFalse();
 
-        f.raft.holdReads(false);
+        f.raft.setReadsPaused(false);
         f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
@@ -549,13 +549,13 @@ class ConsumeServiceTest {
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", receiveRequest("g"));
         f.advanceTime(5_000);
-        assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(waiting.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(f.ackCode("g", received.handle(1))).isEqualTo(Code.OK);
         assertThat(f.progress(0).baseOffset()).isEqualTo(2);
     }
 
     @Test
-    void messagesAfterAnAckAtANewLeaderAreReceived() {
+    void deliveryContinuesWhenTheFirstRequestToANewLeaderIsAnAck() {
         f.publish(0, 1);
         Sink received = f.call("c1", receiveRequest("g"));
         f.advanceTime(100);
@@ -595,7 +595,7 @@ class ConsumeServiceTest {
         Sink again = f.call("c1", receiveRequest("g"));
 
         assertThat(again.ids()).containsExactly("M0-2", "M0-3", "M0-4", "M0-6", "M0-7", "M0-8", "M0-9");
-        assertThat(again.attempt(0))
+        assertThat(again.deliveryAttempt(0))
                 .as("the consumer may have ended with one of the seven")
                 .isEqualTo(1);
     }
@@ -670,18 +670,18 @@ class ConsumeServiceTest {
         f.advanceTime(10_000);
         f.raft.mode(SingleReplicaLog.Mode.HOLD);
         Sink unknown = f.call("c2", receiveRequest("g"));
-        assertThat(unknown.attempt(0)).isEqualTo(2);
+        assertThat(unknown.deliveryAttempt(0)).isEqualTo(2);
         f.restart();
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
 
-        assertThat(f.call("c3", receiveRequest("g")).attempt(0)).isEqualTo(1);
+        assertThat(f.call("c3", receiveRequest("g")).deliveryAttempt(0)).isEqualTo(1);
 
         assertThat(f.ackCode("g", unknown.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     /** The client would give up the message, and the next leader knows nothing of what this one did. */
     @Test
-    void receiptHandleIsNotRejectedAsUsedUntilItsUseIsReplicated() {
+    void unreplicatedLeaseChangeDoesNotInvalidateTheReceiptHandle() {
         f.publish(0, 1);
         String handle = f.call("c1", pushRequest("g")).handle(0);
         f.raft.mode(SingleReplicaLog.Mode.BUSY);
@@ -746,7 +746,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void lostEntryDiscardsTheLeadersSpeculativeState() {
+    void leaderDiscardsUncommittedLeasesWhenAProposalIsLost() {
         f.publish(0, 2);
         f.call("c1", receiveRequest("g").setBatchSize(1));
         f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
@@ -774,7 +774,7 @@ class ConsumeServiceTest {
         Sink stopped = f.call("c1", pushRequest("g"));
         assertThat(stopped.hasResponse()).isFalse();
         Sink told = f.call("c1", pushRequest("g").setLongPollingTimeout(seconds(0)));
-        assertThat(told.receiveText()).contains("are still unacknowledged");
+        assertThat(told.receiveStatusMessage()).contains("are still unacknowledged");
         f.ackCode("g", received.handle(0));
 
         assertThat(stopped.messages()).hasSize(20);
@@ -788,8 +788,8 @@ class ConsumeServiceTest {
         Sink received = f.call("c1", pushRequest("g"));
         assertThat(received.messages()).hasSize(10);
         Sink told = f.call("c1", pushRequest("g").setLongPollingTimeout(seconds(0)));
-        assertThat(told.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(told.receiveText()).contains("the group has reached its limit of 10 in-flight messages");
+        assertThat(told.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(told.receiveStatusMessage()).contains("the group has reached its limit of 10 in-flight messages");
         Sink stopped = f.call("c1", pushRequest("g"));
         assertThat(stopped.hasResponse()).isFalse();
 
@@ -812,7 +812,8 @@ class ConsumeServiceTest {
         }
         assertThat(greedy).hasSize(100);
         f.advanceTime(5_000);
-        assertThat(last.receiveText()).contains("the group has 100 in-flight messages", "of all groups is exhausted");
+        assertThat(last.receiveStatusMessage())
+                .contains("the group has 100 in-flight messages", "of all groups is exhausted");
 
         Set<String> others = new HashSet<>();
         Sink waiting = f.call("c2", pushRequest("modest").setBatchSize(32));
@@ -820,14 +821,16 @@ class ConsumeServiceTest {
             others.addAll(waiting.handles());
             waiting = f.call("c2", pushRequest("modest").setBatchSize(32));
         }
-        assertThat(others).hasSize(SubscriptionDispatcher.IN_FLIGHT_MIN);
+        assertThat(others).hasSize(SubscriptionDispatcher.GUARANTEED_IN_FLIGHT_MESSAGES);
 
         greedy.forEach(handle -> assertThat(f.ackCode("greedy", handle)).isEqualTo(Code.OK));
         f.advanceTime(1_000);
         assertThat(waiting.messages()).hasSize(32);
         others.forEach(handle -> f.ackCode("modest", handle));
         waiting.handles().forEach(handle -> f.ackCode("modest", handle));
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+        assertThat(f.memory
+                        .accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES)
+                        .categoryBytes())
                 .isZero();
     }
 
@@ -836,17 +839,23 @@ class ConsumeServiceTest {
         f.publish(0, 100);
         f.call("c1", pushRequest("g"));
         f.call("c1", pushRequest("h"));
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+        assertThat(f.memory
+                        .accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES)
+                        .categoryBytes())
                 .isEqualTo(64 * LeaseTable.BYTES_PER_LEASE);
 
         f.consumeService.seek(
                 "h", ConsumingFixture.TOPIC_ID, ConsumeService.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
         f.loop.runUntilIdle();
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+        assertThat(f.memory
+                        .accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES)
+                        .categoryBytes())
                 .isEqualTo(32 * LeaseTable.BYTES_PER_LEASE);
         f.deleteTopic();
 
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+        assertThat(f.memory
+                        .accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES)
+                        .categoryBytes())
                 .isZero();
     }
 
@@ -864,7 +873,7 @@ class ConsumeServiceTest {
 
     /** Some clients take 4 MiB at once, and lose the whole answer if one message has more. */
     @Test
-    void messageThatIsTooLargeForSomeClientsBlocksNoOther() {
+    void veryLargeMessageIsDeliveredInItsOwnResponse() {
         f.publish(0, 2);
         f.publish(0, 1, ByteString.copyFrom(new byte[4 << 20]));
         f.publish(0, 2);
@@ -901,12 +910,12 @@ class ConsumeServiceTest {
     void corruptMessagesAreNotServedAndNotLost() {
         f.publish(0, 1);
         f.readFailure = Optional.of(new RaftNode.CorruptEntryException("entry 1"));
-        assertThat(f.call("c1", receiveRequest("g")).receiveCode()).isEqualTo(Code.INTERNAL_ERROR);
+        assertThat(f.call("c1", receiveRequest("g")).receiveStatusCode()).isEqualTo(Code.INTERNAL_ERROR);
 
         f.readFailure = Optional.empty();
         Sink received = f.call("c1", receiveRequest("g"));
 
-        assertThat(received.attempt(0)).isEqualTo(1);
+        assertThat(received.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -915,7 +924,7 @@ class ConsumeServiceTest {
 
         f.deleteTopic();
 
-        assertThat(waiting.receiveCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(waiting.receiveStatusCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
     }
 
     @Test
@@ -935,14 +944,14 @@ class ConsumeServiceTest {
         for (int i = 0; i < 1000; i++) {
             f.call("c" + i, receiveRequest("g"));
         }
-        long looked = f.offsetLookups;
+        long looked = f.offsetLookupCount;
 
         f.publish(49_999, 1);
         for (int i = 0; i < 1000; i++) {
             f.call("d" + i, receiveRequest("g").clearLongPollingTimeout().setLongPollingTimeout(seconds(0)));
         }
 
-        assertThat(f.offsetLookups - looked).isLessThan(100);
+        assertThat(f.offsetLookupCount - looked).isLessThan(100);
     }
 
     // ---- codes ----
@@ -962,7 +971,7 @@ class ConsumeServiceTest {
                 .isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
         assertThat(receiveCode(receiveRequest("g").setFilterExpression(filter(FilterType.TAG, "a | b"))))
                 .isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
-        assertThat(f.call("", receiveRequest("g")).receiveCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
+        assertThat(f.call("", receiveRequest("g")).receiveStatusCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
         f.advanceTime(100);
         assertThat(f.raft.entries).isEmpty();
     }
@@ -971,7 +980,7 @@ class ConsumeServiceTest {
     @Test
     void tooShortDurationIsRejectedWithRocketMqsErrorText() {
         assertThat(f.call("c1", receiveRequest("g").setInvisibleDuration(seconds(9)))
-                        .receiveText())
+                        .receiveStatusMessage())
                 .contains("the invisibleTime is too small");
     }
 
@@ -982,7 +991,7 @@ class ConsumeServiceTest {
         GrpcCalls.receiveMessage(f.consumeService)
                 .handle(f.client("c"), ByteString.copyFromUtf8("\u0007garbage"), sink);
 
-        assertThat(sink.receiveCode()).isEqualTo(Code.BAD_REQUEST);
+        assertThat(sink.receiveStatusCode()).isEqualTo(Code.BAD_REQUEST);
     }
 
     @Test
@@ -1068,7 +1077,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void offsetsAreFoundByPolicy() {
+    void offsetQuerySupportsBeginningEndAndTimestamp() {
         f.publish(0, 10);
         f.trim(0, 2);
 
@@ -1102,7 +1111,7 @@ class ConsumeServiceTest {
     }
 
     private Code receiveCode(ReceiveMessageRequest.Builder request) {
-        return f.call("c1", request).receiveCode();
+        return f.call("c1", request).receiveStatusCode();
     }
 
     private static ReceiveMessageRequest.Builder receiveRequestForTopic(String topic) {
@@ -1118,11 +1127,11 @@ class ConsumeServiceTest {
     @Test
     void reelectedLeaderSendsNoDeliveryOfItsEarlierTerm() {
         f.publish(0, 1);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink before = f.call("c", receiveRequest("g"));
 
         f.changeLeader();
-        f.raft.holdReads(false);
+        f.raft.setReadsPaused(false);
         f.loop.runUntilIdle();
 
         assertThat(before.notLeader).isTrue();
@@ -1136,7 +1145,7 @@ class ConsumeServiceTest {
         String used = f.call("c", receiveRequest("g")).handle(0);
         f.changeInvisibility("g", used, 60);
         f.advanceTime(100);
-        f.raft.holdReads(true);
+        f.raft.setReadsPaused(true);
         Sink acknowledged = f.ack("g", used);
         Sink changed = f.changeInvisibility("g", used, 60);
         f.loop.runUntilIdle();

@@ -41,7 +41,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
     private final List<PollingConsumer> consumers = new ArrayList<>();
     private final List<Message> received = new ArrayList<>();
-    private final Set<Integer> processedNumbers = new HashSet<>();
+    private final Set<Integer> processedMessageNumbers = new HashSet<>();
 
     /** Which messages the application can do, by their numbers. */
     private IntPredicate processingSucceeds = number -> false;
@@ -53,7 +53,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         int pollSeconds = 20;
         int batchSize = 32;
         String tags = "*";
-        boolean broken;
+        boolean failsEveryMessage;
         Optional<Sink> pendingReceive = Optional.empty();
 
         PollingConsumer(String id, boolean isPushConsumer) {
@@ -83,7 +83,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
                 if (pendingReceive.isPresent()) {
                     return;
                 }
-                if (sink.completed && sink.receiveCode() == Code.OK) {
+                if (sink.completed && sink.receiveStatusCode() == Code.OK) {
                     sink.messages().forEach(this::processMessage);
                 }
             }
@@ -91,9 +91,9 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
         private void processMessage(Message message) {
             received.add(message);
-            if (!broken && processingSucceeds.test(messageNumberOf(message))) {
+            if (!failsEveryMessage && processingSucceeds.test(messageNumberOf(message))) {
                 assertThat(acknowledge(message)).isEqualTo(Code.OK);
-                processedNumbers.add(messageNumberOf(message));
+                processedMessageNumbers.add(messageNumberOf(message));
             } else if (isPushConsumer) {
                 assertThat(nack(message, 1, "grpc-node-js")).isEqualTo(Code.OK); // With the group's delays.
             }
@@ -127,7 +127,8 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     }
 
     private void setPolicyWhenAllMessagesFail(AllFailPolicy what) {
-        leader.commit(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what))));
+        leader.commit(
+                new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE.withAllFailPolicy(Optional.of(what))));
     }
 
     @ParameterizedTest
@@ -150,10 +151,10 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(backoff().orElseThrow().lastFailureWasNack()).isEqualTo(push);
 
         processingSucceeds = number -> true;
-        runUntil(() -> !processedNumbers.isEmpty(), 10);
+        runUntil(() -> !processedMessageNumbers.isEmpty(), 10);
         assertThat(backoff()).isEmpty();
         program.process(Integer.MAX_VALUE);
-        assertThat(processedNumbers)
+        assertThat(processedMessageNumbers)
                 .hasSizeGreaterThanOrEqualTo(messages - 1); // A simple consumer may still have the trial before.
         runUntil(() -> lag() == 0, 10);
         assertThat(deadLetters()).isEmpty();
@@ -165,7 +166,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         processingSucceeds = number -> number >= 100;
         new PollingConsumer("c", true).batchSize = 1;
 
-        runUntil(() -> processedNumbers.size() == 1_000, 3_600);
+        runUntil(() -> processedMessageNumbers.size() == 1_000, 3_600);
     }
 
     /** In a topic that keeps order, each message has a message group of its own. */
@@ -212,8 +213,8 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         processingSucceeds = number -> number >= bad || number < 0;
         program.batchSize = 8;
 
-        runUntil(() -> !processedNumbers.isEmpty(), 21);
-        runUntil(() -> IntStream.range(bad, bad + 100).allMatch(processedNumbers::contains), 300);
+        runUntil(() -> !processedMessageNumbers.isEmpty(), 21);
+        runUntil(() -> IntStream.range(bad, bad + 100).allMatch(processedMessageNumbers::contains), 300);
         assertThat(received).allMatch(message -> tags.equals("*") || messageNumberOf(message) >= 0);
     }
 
@@ -225,7 +226,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         runConsumersFor(40, 1);
         assertThat(backoff()).isPresent();
 
-        runUntil(() -> !processedNumbers.isEmpty(), 900);
+        runUntil(() -> !processedMessageNumbers.isEmpty(), 900);
     }
 
     @Test
@@ -249,7 +250,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*"})
     void groupAtItsInFlightLimitGetsProbeDeliveriesAtGrowingIntervals(TopicType type, String tags) {
-        LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES);
+        LeaderMemoryBudget.Account ofOthers = memory.accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES);
         ofOthers.forceReserve(memory.maxBytes() / 2);
         send(type, 0, 300);
         new PollingConsumer("c", true).tags = tags;
@@ -258,12 +259,14 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(received.stream()
                         .map(ConsumerGroupBackoffTest::messageNumberOf)
                         .distinct())
-                .hasSizeBetween(SubscriptionDispatcher.IN_FLIGHT_MIN + 1, SubscriptionDispatcher.IN_FLIGHT_MIN + 200);
+                .hasSizeBetween(
+                        SubscriptionDispatcher.GUARANTEED_IN_FLIGHT_MESSAGES + 1,
+                        SubscriptionDispatcher.GUARANTEED_IN_FLIGHT_MESSAGES + 200);
 
         send(type, 300, 310);
         processingSucceeds = number -> number >= 300;
 
-        runUntil(() -> !processedNumbers.isEmpty(), 70);
+        runUntil(() -> !processedMessageNumbers.isEmpty(), 70);
         ofOthers.release(memory.maxBytes() / 2);
     }
 
@@ -285,20 +288,20 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(received).hasSize(60);
         assertThat(different).hasSize(6);
         processingSucceeds = number -> number == 2;
-        runUntil(() -> !processedNumbers.isEmpty(), 60);
+        runUntil(() -> !processedMessageNumbers.isEmpty(), 60);
     }
 
     @Test
     void brokenConsumerDoesNotGetAllProbeDeliveries() {
         publish(6);
-        new PollingConsumer("broken", true).broken = true;
+        new PollingConsumer("broken", true).failsEveryMessage = true;
         runConsumersFor(100);
         assertThat(backoff()).isPresent();
 
         processingSucceeds = number -> true;
         new PollingConsumer("mended", false).pollSeconds = 3; // It is always the last candidate.
 
-        runUntil(() -> !processedNumbers.isEmpty(), 11);
+        runUntil(() -> !processedMessageNumbers.isEmpty(), 11);
     }
 
     @Test
@@ -329,7 +332,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void groupWithItsOwnAttemptLimitBacksOffOnlyIfConfiguredTo(boolean told) {
+    void backoffIsOptInForGroupsWithACustomAttemptLimit(boolean told) {
         setRetryPolicy(3, 20);
         if (told) {
             setPolicyWhenAllMessagesFail(AllFailPolicy.WAIT);
@@ -369,7 +372,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void newLeaderRestartsTheFailureCountAndKeepsTheSetting() {
+    void backoffResetsOnFailoverAndResumesIfFailuresContinue() {
         setRetryPolicy(10, 10);
         setPolicyWhenAllMessagesFail(AllFailPolicy.WAIT);
         publish(10);
@@ -397,7 +400,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(receive(true).messages()).hasSize(1);
         Sink next = receive(true);
         advanceTime(6);
-        assertThat(next.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(next.receiveText()).contains("have failed since", "one message every 10 s");
+        assertThat(next.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(next.receiveStatusMessage()).contains("have failed since", "one message every 10 s");
     }
 }

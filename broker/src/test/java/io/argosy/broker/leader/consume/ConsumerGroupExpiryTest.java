@@ -84,7 +84,7 @@ final class ConsumerGroupExpiryTest {
 
     /** Else a full topic would be full again for a week after each change. */
     @Test
-    void newLeaderRecoversGroupIdleTimeOnceClientsAreKnown() {
+    void newLeaderExpiresIdleGroupsAfterTheReconnectGracePeriod() {
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 5));
         isLeader = false;
         advanceTime(Duration.ofDays(8));

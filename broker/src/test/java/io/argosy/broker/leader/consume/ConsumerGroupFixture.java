@@ -57,7 +57,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     LeaderFixture leader = new LeaderFixture(store);
     long term = 1;
     boolean isLeader = true;
-    boolean attemptsLimited = true;
+    boolean deliveryAttemptsLimited = true;
     boolean filterPersistenceEnabled = true;
     /** The filters of live clients; empty while the leader does not know them. */
     Optional<Set<MessageFilter>> filters = Optional.empty();
@@ -70,7 +70,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     ConsumeService consumeService = consumeService();
 
     @AfterEach
-    void assertTermEndFreesMemory() {
+    void assertLeadershipLossFreesMemory() {
         isLeader = false;
         leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();
@@ -92,7 +92,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
                         new ConsumeService.RetryFeatures(
-                                () -> attemptsLimited,
+                                () -> deliveryAttemptsLimited,
                                 () -> failureReasonsEnabled,
                                 () -> backoffEnabled,
                                 () -> true,
@@ -117,7 +117,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
         leadershipListeners.clear();
         clientGoneListeners.clear();
         disconnectListeners.clear();
-        store = store.crash();
+        store = store.crashAndReopen();
         leader = new LeaderFixture(store, leader.raft.entries());
         isLeader = true;
         term++;

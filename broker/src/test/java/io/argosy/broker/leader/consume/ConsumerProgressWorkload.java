@@ -22,9 +22,9 @@ import java.util.SplittableRandom;
 public final class ConsumerProgressWorkload {
 
     /** Of leases. */
-    public static final int LEASE_NONCE_COUNT = 3;
+    public static final int RANDOM_LEASE_NONCE_BOUND = 3;
 
-    private static final int TOPICS = 10;
+    private static final int TOPIC_COUNT = 10;
 
     private ConsumerProgressWorkload() {}
 
@@ -35,7 +35,8 @@ public final class ConsumerProgressWorkload {
             filters.add(new RetainedFilter(
                     random.nextBoolean(), "tag" + random.nextInt(3), random.nextInt(3) == 0 ? 0 : timestampMillis));
         }
-        return new StoreConsumerFilters(timestampMillis, "g" + random.nextInt(3), 1 + random.nextInt(TOPICS), filters)
+        return new StoreConsumerFilters(
+                        timestampMillis, "g" + random.nextInt(3), 1 + random.nextInt(TOPIC_COUNT), filters)
                 .encode();
     }
 
@@ -44,7 +45,7 @@ public final class ConsumerProgressWorkload {
         List<QueueChange> changes = new ArrayList<>();
         for (int i = random.nextInt(8); i > 0; i--) {
             GroupQueueKey queue =
-                    new GroupQueueKey("g" + random.nextInt(2), 1 + random.nextInt(TOPICS), random.nextInt(2));
+                    new GroupQueueKey("g" + random.nextInt(2), 1 + random.nextInt(TOPIC_COUNT), random.nextInt(2));
             changes.add(new QueueChange(queue, randomChange(timestampMillis, random)));
         }
         return new UpdateConsumerProgress(timestampMillis, List.of("g" + random.nextInt(3)), changes).encode();
@@ -74,7 +75,7 @@ public final class ConsumerProgressWorkload {
         Lease lease = new Lease(
                 1 + random.nextInt(3),
                 timestampMillis + random.nextInt(100),
-                random.nextInt(LEASE_NONCE_COUNT),
+                random.nextInt(RANDOM_LEASE_NONCE_BOUND),
                 "c" + random.nextInt(3),
                 random.nextInt(3),
                 random.nextBoolean());
@@ -99,13 +100,14 @@ public final class ConsumerProgressWorkload {
             GroupView group = groupTable.group(name).orElseThrow();
             hash = hash * 31 + Objects.hash(group.groupId(), group.createdMillis(), group.clientIds());
             hash = hash * 31 + groupTable.settings(name).toString().hashCode();
-            for (int topicId = 1; topicId <= TOPICS; topicId++) {
+            for (int topicId = 1; topicId <= TOPIC_COUNT; topicId++) {
                 hash = hash * 31 + groupTable.retainedFilters(name, topicId).hashCode();
             }
             for (QueueView queue : group.queues()) {
                 // Not what was deleted unread: each replica counts that since its start.
                 hash = hash * 31
-                        + Objects.hash(queue.baseOffset(), queue.ackedAboveBase(), queue.inFlight(), queue.lag());
+                        + Objects.hash(
+                                queue.baseOffset(), queue.ackedCountAboveBaseOffset(), queue.inFlight(), queue.lag());
                 GroupQueueKey ref = new GroupQueueKey(name, queue.topicId(), queue.queueId());
                 hash = hash * 31 + groupTable.copyProgress(ref).hashCode();
             }

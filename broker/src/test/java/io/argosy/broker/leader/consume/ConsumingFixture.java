@@ -78,7 +78,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     private int currentTopicId = TOPIC_ID;
     /** The group is above the level of the first release. */
-    boolean attemptsLimited;
+    boolean deliveryAttemptsLimited;
 
     /** Whether the feature level has acknowledgement timeouts and renewable leases. */
     boolean ackTimeoutsEnabled = true;
@@ -86,7 +86,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     /** Happens once, as soon as the leader has seen where a queue ends. */
     Runnable onOffsetLookup = () -> {};
 
-    long offsetLookups;
+    long offsetLookupCount;
 
     final ManualLoop loop = new ManualLoop();
     final MapStore store = new MapStore();
@@ -153,9 +153,9 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         responseBudget,
                         memory,
                         new ConsumeService.RetryFeatures(
-                                () -> attemptsLimited,
+                                () -> deliveryAttemptsLimited,
                                 () -> true,
-                                () -> attemptsLimited,
+                                () -> deliveryAttemptsLimited,
                                 () -> ackTimeoutsEnabled,
                                 java.time.Duration.ofDays(3)),
                         () -> false,
@@ -185,7 +185,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         loop.runUntilIdle();
     }
 
-    void assertTermEndFreesMemory() {
+    void assertLeadershipLossFreesMemory() {
         raft.becomeLeader(raft.view().term(), false);
         loop.runUntilIdle();
         LeaderMemoryAssertions.assertAllFreed(memory);
@@ -385,7 +385,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         volatile boolean completed;
         volatile boolean notLeader;
         private boolean cancelled;
-        private final List<Runnable> onCancel = new ArrayList<>();
+        private final List<Runnable> cancelCallbacks = new ArrayList<>();
         private final ClientRpcMethod method;
         private final ByteString request;
 
@@ -408,26 +408,26 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
         void cancel() {
             cancelled = true;
-            onCancel.forEach(Runnable::run);
+            cancelCallbacks.forEach(Runnable::run);
         }
 
         boolean hasResponse() {
             return completed || notLeader;
         }
 
-        Code receiveCode() {
+        Code receiveStatusCode() {
             assertThat(completed).isTrue();
             assertThat(receiveResponses().get(receiveResponses().size() - 1).hasDeliveryTimestamp())
                     .isTrue();
             return receiveResponses().get(0).getStatus().getCode();
         }
 
-        String receiveText() {
+        String receiveStatusMessage() {
             return receiveResponses().get(0).getStatus().getMessage();
         }
 
         List<Message> messages() {
-            assertThat(receiveCode()).isEqualTo(Code.OK);
+            assertThat(receiveStatusCode()).isEqualTo(Code.OK);
             return receiveResponses().stream()
                     .filter(ReceiveMessageResponse::hasMessage)
                     .map(ReceiveMessageResponse::getMessage)
@@ -454,7 +454,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
             return properties(i).getReceiptHandle();
         }
 
-        int attempt(int i) {
+        int deliveryAttempt(int i) {
             return properties(i).getDeliveryAttempt();
         }
 
@@ -520,7 +520,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
         @Override
         public void onCancel(Runnable action) {
-            onCancel.add(action);
+            cancelCallbacks.add(action);
         }
     }
 
@@ -533,7 +533,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     @Override
     public long maxOffset(int topicId, int queueId) {
-        offsetLookups++;
+        offsetLookupCount++;
         long end = queues.getOrDefault(queueId, List.of()).size();
         Runnable looked = onOffsetLookup;
         onOffsetLookup = () -> {};

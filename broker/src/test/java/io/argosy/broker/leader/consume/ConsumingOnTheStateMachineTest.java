@@ -118,7 +118,7 @@ class ConsumingOnTheStateMachineTest {
 
         replica.propose(new DeleteTopic(2, "topic"));
 
-        assertThat(awaitResponse(waiting).receiveCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(awaitResponse(waiting).receiveStatusCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
         assertThat(replica.groupTable.group("g").orElseThrow().queues()).isEmpty();
     }
 
@@ -202,7 +202,7 @@ class ConsumingOnTheStateMachineTest {
 
         void crash() {
             consumeService.close();
-            replica = new Replica(store.crash(), raft.entries());
+            replica = new Replica(store.crashAndReopen(), raft.entries());
         }
 
         void propose(Command command) {
@@ -245,9 +245,9 @@ class ConsumingOnTheStateMachineTest {
         /** Two bills and a parcel, made of the message with that handle. */
         SendTogetherResponse sendAtomically(String id, String handle) {
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
-                    .addMessages(output("bills", id + 1))
-                    .addMessages(output("parcels", id + 2))
-                    .addMessages(output("bills", id + 3))
+                    .addMessages(outputMessage("bills", id + 1))
+                    .addMessages(outputMessage("parcels", id + 2))
+                    .addMessages(outputMessage("bills", id + 3))
                     .addAllQueueIds(List.of(1, -1, 1))
                     .addSettled(SettledMessage.newBuilder()
                             .setGroup("g")
@@ -265,7 +265,7 @@ class ConsumingOnTheStateMachineTest {
                     SendTogetherResponse.parser(), awaitResponse(sink).responses.get(0));
         }
 
-        private static Message output(String topic, String id) {
+        private static Message outputMessage(String topic, String id) {
             return textMessage(topic, propertiesWithId(id), "made of it").build();
         }
 

@@ -153,7 +153,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void failureReasonsAreKeptWithinTheMemoryLimit() {
-        LeaderMemoryBudget.Account texts = memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS);
+        LeaderMemoryBudget.Account texts = memory.accountFor(LeaderMemoryBudget.Category.FAILURE_TEXTS);
         setRetryPolicy(2, 1);
         publish(1);
         receiveAndNack("x".repeat(200));
@@ -228,7 +228,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         for (int attempt = 1; attempt <= 17; attempt++) {
             Sink received = receive(false);
             assertThat(received.messages()).hasSize(1);
-            assertThat(received.attempt(0)).isPositive();
+            assertThat(received.deliveryAttempt(0)).isPositive();
             assertThat(deadLetters()).isEmpty();
             advanceTime(11);
         }
@@ -237,7 +237,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void attemptsAreUnlimitedBelowTheFeatureLevel() {
-        attemptsLimited = false;
+        deliveryAttemptsLimited = false;
         setRetryPolicy(1);
         publish(1);
         for (int attempt = 0; attempt < 20; attempt++) {
@@ -294,11 +294,11 @@ class DeadLettersTest extends ConsumerGroupFixture {
         Message message = receive(true).messages().get(0);
         Sink sink = forwardToDlq(message);
 
-        assertThat(code(sink)).isEqualTo(Code.OK);
+        assertThat(statusCodeOf(sink)).isEqualTo(Code.OK);
         assertThat(deadLetterProperties())
                 .containsEntry("DLQ_REASON", "given up by its consumer")
                 .containsEntry("DLQ_ATTEMPTS", "1");
-        assertThat(code(forwardToDlq(message))).isEqualTo(Code.OK);
+        assertThat(statusCodeOf(forwardToDlq(message))).isEqualTo(Code.OK);
         assertThat(deadLetters()).hasSize(1);
     }
 
@@ -315,13 +315,13 @@ class DeadLettersTest extends ConsumerGroupFixture {
         failOver();
 
         assertThat(deadLetters()).isEmpty();
-        assertThat(code(forwardToDlq(message))).isEqualTo(Code.OK);
+        assertThat(statusCodeOf(forwardToDlq(message))).isEqualTo(Code.OK);
         assertThat(deadLetters()).hasSize(1);
     }
 
     /** The committed move takes precedence over the consumer's later request. */
     @Test
-    void deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove() {
+    void deadLetteredMessageIsNotRedeliveredDespiteAConcurrentLeaseExtension() {
         publish(1);
         leader.commit(new CreateTopic(1, DLQ_TOPIC, 1, java.time.Duration.ofDays(3)));
         Message message = receive(false).messages().get(0);
@@ -337,7 +337,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(receive(false).hasResponse()).isFalse();
     }
 
-    private static Code code(Sink sink) throws Exception {
+    private static Code statusCodeOf(Sink sink) throws Exception {
         return ForwardMessageToDeadLetterQueueResponse.parseFrom(sink.responses.get(0))
                 .getStatus()
                 .getCode();
@@ -399,7 +399,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     /** Alternates between two message groups, both in queue 0. */
-    private void publishInOrder(int count) {
+    private void publishFifoMessages(int count) {
         leader.commit(new CreateTopic(
                 1, "orders", 1, java.time.Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         for (int i = 0; i < count; i++) {
@@ -419,7 +419,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     /** Dead-letters ten messages of each message group, out of send order. */
     private void createDeadLettersOutOfOrder() {
-        publishInOrder(20);
+        publishFifoMessages(20);
         setRetryPolicy(1);
         List<Message> received = receive(false).messages();
         assertThat(received).hasSize(20);
@@ -533,8 +533,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     /** One message a group at a time: the second one waits for the first. */
     @Test
-    void manualMoveToTheDlqUnblocksTheNextMessage() {
-        publishInOrder(4);
+    void manualDeadLetteringUnblocksTheNextMessage() {
+        publishFifoMessages(4);
         Message poison = receiveOne().messages().get(0);
         receiveOne();
         Sink waiting = receiveOne();
@@ -546,7 +546,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(buried.clientId()).isEqualTo("c");
         assertThat(buried.messageId()).isEqualTo("M0");
         assertThat(buried.messageGroup()).isEqualTo("even");
-        assertThat(buried.blockingOffset()).isEmpty();
+        assertThat(buried.blockingFifoMessageOffset()).isEmpty();
         assertThat(deadLetterProperties()).containsEntry("DLQ_REASON", "moved by an operator");
         assertThat(acknowledge(poison)).isEqualTo(Code.OK);
         assertThat(bodies(waiting.messages())).containsExactly("even 02");
@@ -554,22 +554,22 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void manualMoveReportsTheMessageThatStillBlocksTheGroup() {
-        publishInOrder(6);
+    void manualDeadLetteringReportsTheMessageThatStillBlocksTheGroup() {
+        publishFifoMessages(6);
         receiveOne();
 
         DeadLetterOperations.MoveResult buried = moveToDlq(0, 2);
 
         assertThat(buried.outcome()).isEqualTo(DeadLetterOperations.MoveStatus.DONE);
         assertThat(buried.clientId()).isEmpty();
-        assertThat(buried.blockingOffset()).hasValue(0);
-        assertThat(buried.blockingClient()).isEqualTo("c");
+        assertThat(buried.blockingFifoMessageOffset()).hasValue(0);
+        assertThat(buried.clientHoldingBlockingMessage()).isEqualTo("c");
         assertThat(moveToDlq(0, 2).outcome()).isEqualTo(DeadLetterOperations.MoveStatus.REFUSED);
         assertThat(deadLetters()).hasSize(1);
     }
 
     @Test
-    void missingMessageCannotBeMoved() {
+    void missingMessageCannotBeDeadLettered() {
         publish(1);
         assertThat(moveToDlq(1, 0).problem()).contains("never read topic orders");
         receive(false);
@@ -588,7 +588,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void waitingConsumerGetsMessagesSoonAfterAPause() {
+    void longPollReturnsMessagesSoonAfterTheGroupPauseExpires() {
         publish(1);
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.pausedUntil(loop.millis() + 2500, "")));
         Sink waiting = receive(false);
@@ -605,7 +605,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.pausedUntil(untilMillis, "a bad release")));
         Sink paused = receive(false);
         advanceTime(6);
-        assertThat(paused.receiveText()).contains("paused until", "a bad release");
+        assertThat(paused.receiveStatusMessage()).contains("paused until", "a bad release");
         advanceTime(55);
         assertThat(receive(false).messages()).hasSize(1);
     }

@@ -42,7 +42,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 leader.proposer,
                 leader.reserveAllocator(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
                 consumeService::deadLetterExpiringMessages,
-                leader.copier(),
+                leader.preTrimCopier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
     }
@@ -174,7 +174,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void messageIsDeadLetteredEvenIfItsLeaseIsExtendedDuringTheMove() {
+    void messageIsDeadLetteredDespiteAConcurrentLeaseExtension() {
         publish(1);
         Message message = receive(false).messages().get(0);
         advanceTime(1);
@@ -283,7 +283,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void messagesThatAFullLogCannotDeadLetterAreReportedAsLostAndNeverAsMoved() {
+    void messagesAreReportedAsLostIfTheLogIsTooFullForDeadLettering() {
         publish(2);
         receive(false);
         advanceTime(11);
@@ -319,7 +319,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void messageThatExpiresWhileATrimIsPreparedWaitsForTheNextTrim() {
+    void messageExpiringDuringTrimPreparationIsKeptUntilTheNextTrim() {
         leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
         publish(1);
@@ -338,7 +338,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
     @Test
     void nothingIsDeadLetteredBelowTheFeatureLevel() {
-        attemptsLimited = false;
+        deliveryAttemptsLimited = false;
         publish(2);
         receive(false);
         advanceTime(11);

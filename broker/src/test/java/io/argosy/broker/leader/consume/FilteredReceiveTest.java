@@ -27,8 +27,8 @@ class FilteredReceiveTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     @AfterEach
-    void assertTermEndFreesMemory() {
-        f.assertTermEndFreesMemory();
+    void assertLeadershipLossFreesMemory() {
+        f.assertLeadershipLossFreesMemory();
     }
 
     private static ReceiveMessageRequest.Builder tagRequest(String tags) {
@@ -147,7 +147,7 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void messageThatMayMatchALiveClientWaitsForThatClient() {
+    void messageMatchingAnotherLiveConsumersFilterIsNotSkipped() {
         f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
@@ -180,11 +180,11 @@ class FilteredReceiveTest {
 
         Sink again = f.call("c2", tagRequest("a"));
         assertThat(again.ids()).containsExactly("M0-1");
-        assertThat(again.attempt(0)).isEqualTo(2);
+        assertThat(again.deliveryAttempt(0)).isEqualTo(2);
     }
 
     @Test
-    void messageInFlightIsKeptForConsumersThatComeBackWithAnotherFilter() {
+    void inFlightMessageIsRedeliveredToAConsumerThatRestartsWithAWiderFilter() {
         f.publish(0, 3, "a");
         f.call("old", tagRequest("a"));
         f.expireClient("old");
@@ -284,7 +284,7 @@ class FilteredReceiveTest {
             f.loop.runUntilIdle();
             return;
         }
-        List<String> ids = new ArrayList<>(sink.receiveCode() == Code.OK ? sink.ids() : List.of());
+        List<String> ids = new ArrayList<>(sink.receiveStatusCode() == Code.OK ? sink.ids() : List.of());
         for (int i = 0; acknowledge && i < ids.size(); i++) {
             assertThat(f.ackCode("g", sink.handle(i))).isEqualTo(Code.OK);
             acknowledged.add(ids.get(i));

@@ -37,12 +37,12 @@ class LostResponsesTest {
         f.advanceTime(2_000);
 
         assertThat(next.ids()).hasSize(3);
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
     /** The consumer may reconnect and poll long before the broker detects the end of the first connection. */
     @Test
-    void laterPollsDoNotConfirmALease() {
+    void lostResponseIsRedeliveredEvenIfTheConsumerHasPolledSince() {
         f.publish(0, 3);
         Sink lost = f.call("c1", pushRequest("g"));
         f.publish(0, 1);
@@ -116,7 +116,7 @@ class LostResponsesTest {
         f.publish(0, 1);
         f.call("c1", pushRequest("g"));
         f.advanceTime(100);
-        f.assertTermEndFreesMemory();
+        f.assertLeadershipLossFreesMemory();
         f.advanceTime(secondsWithoutLeader * 1_000L);
 
         f.restart();
@@ -125,15 +125,15 @@ class LostResponsesTest {
         assertThat(next.hasResponse()).isFalse();
         f.advanceTime(2_000);
 
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
-    void oldDisconnectAtAFollowerShortensNoLeaseAfterItBecomesLeader() {
+    void disconnectLongBeforeALeaderChangeDoesNotShortenLeases() {
         f.publish(0, 1);
         f.call("c1", pushRequest("g"));
         f.advanceTime(100);
-        f.assertTermEndFreesMemory();
+        f.assertLeadershipLossFreesMemory();
         f.disconnectClient("c1");
         f.advanceTime(60_000);
 
@@ -179,7 +179,7 @@ class LostResponsesTest {
 
     @Test
     void newLeaderCountsNoAttemptForPossiblyLostDeliveries() {
-        f.attemptsLimited = true;
+        f.deliveryAttemptsLimited = true;
         f.publish(0, 1);
         f.call("c1", pushRequest("g"));
         f.disconnectClient("c1");
@@ -189,22 +189,22 @@ class LostResponsesTest {
         f.call("c2", pushRequest("g"));
         f.advanceTime(22_000);
 
-        assertThat(f.call("c3", pushRequest("g")).attempt(0)).isEqualTo(1);
+        assertThat(f.call("c3", pushRequest("g")).deliveryAttempt(0)).isEqualTo(1);
     }
 
     /** Though it looks like one that never arrived. */
     @Test
     void messageThatCrashesEveryConsumerUsesOneAttemptPerCrash() {
         f.publish(0, 1);
-        assertThat(receiveThenCrashClient("c1").attempt(0)).isEqualTo(1);
-        assertThat(receiveThenCrashClient("c2").attempt(0)).isEqualTo(2);
+        assertThat(receiveThenCrashClient("c1").deliveryAttempt(0)).isEqualTo(1);
+        assertThat(receiveThenCrashClient("c2").deliveryAttempt(0)).isEqualTo(2);
 
-        assertThat(f.call("c3", pushRequest("g")).attempt(0)).isEqualTo(3);
+        assertThat(f.call("c3", pushRequest("g")).deliveryAttempt(0)).isEqualTo(3);
     }
 
     /** Our own push consumer has several receives at a time, and repeats each until it is answered. */
     @Test
-    void receiveDoesNotConfirmTheLeasesOfAnotherReceive() {
+    void retriedReceiveRecoversItsLostResponseDespiteConcurrentReceives() {
         for (int second : new int[] {1, -1}) {
             int first = Math.min(second, 0); // Of older clients all have the same number.
             f.publish(0, 2);
@@ -256,7 +256,7 @@ class LostResponsesTest {
      * they get it.
      */
     @Test
-    void messageThatItsClientCannotReceiveFailsWithoutBlockingOthers() {
+    void undeliverableMessageFailsWithoutBlockingOtherMessages() {
         f.publish(0, 30);
         Set<String> taken = new TreeSet<>();
         int attempts = 0;
@@ -265,12 +265,12 @@ class LostResponsesTest {
             while (!sink.hasResponse()) {
                 f.advanceTime(1_000);
             }
-            if (sink.receiveCode() != Code.OK) {
+            if (sink.receiveStatusCode() != Code.OK) {
                 asked++;
                 continue;
             }
             if (sink.ids().contains("M0-3")) {
-                attempts = sink.attempt(sink.ids().indexOf("M0-3"));
+                attempts = sink.deliveryAttempt(sink.ids().indexOf("M0-3"));
             } else {
                 asked++;
                 for (int i = 0; i < sink.ids().size(); i++) {
@@ -287,7 +287,7 @@ class LostResponsesTest {
 
     /** With filters each change wakes the receives that wait, also the one that has just given up the message. */
     @Test
-    void messageThatItsClientCannotReceiveFailsEvenIfItIsTheOnlyOne() {
+    void undeliverableMessageFailsEvenWhenAloneInTheQueue() {
         f.publish(0, 1, "large");
         List<Integer> attempts = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -295,8 +295,8 @@ class LostResponsesTest {
             while (!sink.hasResponse()) {
                 f.advanceTime(1_000);
             }
-            if (sink.receiveCode() == Code.OK && sink.ids().contains("M0-0")) {
-                attempts.add(sink.attempt(0));
+            if (sink.receiveStatusCode() == Code.OK && sink.ids().contains("M0-0")) {
+                attempts.add(sink.deliveryAttempt(0));
             }
             if (i == 20) {
                 f.publish(0, 1, "small");
@@ -330,7 +330,7 @@ class LostResponsesTest {
 
         Sink other = f.call("c2", receive(0, "b0"));
         assertThat(other.ids()).isNotEmpty();
-        assertThat(other.attempt(0)).isEqualTo(1);
+        assertThat(other.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -343,7 +343,7 @@ class LostResponsesTest {
         Sink next = f.call("c2", pushRequest("g"));
 
         assertThat(next.ids()).containsExactly("M0-1");
-        assertThat(next.attempt(0)).isEqualTo(2);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(2);
     }
 
     @Test
@@ -353,7 +353,7 @@ class LostResponsesTest {
         Sink next = f.call("c2", pushRequest("g"));
 
         assertThat(next.ids()).hasSize(2);
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
     private Sink receiveThenCrashClient(String client) {

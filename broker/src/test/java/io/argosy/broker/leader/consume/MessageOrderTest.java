@@ -80,7 +80,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void lateAckKeepsTheMessageGroupBlockedByTheRedeliveryAcrossFailovers() {
+    void lateAckDoesNotUnblockTheMessageGroupWhileARedeliveryIsInFlight() {
         createTopic(1);
         setAckTimeout(600);
         send("a", 2);
@@ -249,7 +249,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         assertThat(send("").getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
         assertThat(bodies(receive(false))).hasSize(1);
         alterTopic(0, TopicType.NORMAL, TopicPermission.WRITE);
-        assertThat(receive(false).receiveCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(receive(false).receiveStatusCode()).isEqualTo(Code.FORBIDDEN);
     }
 
     /** Four of sixteen, others with each commit; all in the long run. */
@@ -284,7 +284,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
                 failOver();
             }
             for (Sink sink : List.copyOf(waiting)) {
-                if (sink.completed && sink.receiveCode() == Code.OK) {
+                if (sink.completed && sink.receiveStatusCode() == Code.OK) {
                     inHands.add(new ArrayList<>(sink.messages()));
                 }
                 if (sink.hasResponse()) {

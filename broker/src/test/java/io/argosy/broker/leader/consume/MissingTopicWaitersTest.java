@@ -34,8 +34,8 @@ class MissingTopicWaitersTest {
 
         f.advanceTime(5100);
 
-        assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(waiting.receiveText()).contains("there is no topic topic yet");
+        assertThat(waiting.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(waiting.receiveStatusMessage()).contains("there is no topic topic yet");
     }
 
     @Test
@@ -46,7 +46,7 @@ class MissingTopicWaitersTest {
 
         f.advanceTime(2100);
 
-        assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(waiting.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
@@ -74,6 +74,6 @@ class MissingTopicWaitersTest {
         Sink next = small.call("c2", receiveRequest("g"));
 
         assertThat(next.hasResponse()).isFalse();
-        assertThat(small.call("c3", receiveRequest("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(small.call("c3", receiveRequest("g")).receiveStatusCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 }

@@ -117,7 +117,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         receive("ca", "a");
         advanceTime(4);
 
-        assertThat(offlineBacklogs()).singleElement().satisfies(kept -> {
+        assertThat(listOfflineFilterBacklogs()).singleElement().satisfies(kept -> {
             assertThat(kept.topic()).isEqualTo("orders");
             assertThat(kept.filter().expression()).isEqualTo("b");
             assertThat(kept.filter().lastUsedMillis()).isBetween(leftMillis - 10_000, leftMillis);
@@ -127,13 +127,13 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         advanceTime(4);
 
-        assertThat(offlineBacklogs()).isEmpty();
+        assertThat(listOfflineFilterBacklogs()).isEmpty();
         assertThat(lag()).as("a1 is not acknowledged").isEqualTo(1);
     }
 
     /** There may have been no look for long when a consumer asks again, nor between that and what an operator does. */
     @Test
-    void offlineTimeCountsFromLastUseAndADroppedFilterDoesNotReappear() {
+    void filterIsOfflineSinceItsLastUseAndStaysRemovedOnceDropped() {
         createTopic(TopicType.NORMAL);
         filters = tagFilters("a", "b");
         send("b1", "b", "");
@@ -146,7 +146,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("b2", "b", "");
         receive("ca", "a");
 
-        assertThat(offlineBacklogs())
+        assertThat(listOfflineFilterBacklogs())
                 .singleElement()
                 .satisfies(
                         kept -> assertThat(kept.filter().lastUsedMillis()).isBetween(leftMillis - 5_000, leftMillis));
@@ -155,11 +155,11 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         receive("ca", "a");
         advanceTime(4);
 
-        assertThat(offlineBacklogs()).isEmpty();
+        assertThat(listOfflineFilterBacklogs()).isEmpty();
         assertThat(lag()).isZero();
     }
 
-    private List<OfflineFilterBacklog> offlineBacklogs() {
+    private List<OfflineFilterBacklog> listOfflineFilterBacklogs() {
         List<OfflineFilterBacklog> absent = new ArrayList<>();
         consumeService.listOfflineFilters("g", absent::addAll);
         loop.runUntilIdle();
@@ -209,7 +209,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void pointInTimeRestoreKeepsMessagesForTheLastConsumerToReconnect() {
+    void messagesForAnOfflineConsumerSurviveAPointInTimeRestore() {
         createTopic(TopicType.NORMAL);
         subscribeBothThenDisconnectTagB();
         send("b2", "b", "");
@@ -249,7 +249,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     /** Its place in the message group is over then. */
     @Test
-    void messageForAnAbsentConsumerBlocksNoMessageGroupAndIsDeliveredWhenItReturns() {
+    void messageKeptForAnOfflineConsumerDoesNotBlockItsMessageGroup() {
         createTopic(TopicType.FIFO);
         filters = tagFilters("a", "b");
         send("b1", "b", "k");
@@ -333,7 +333,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     private void consumeMatching(String filter, Map<String, List<Integer>> got) {
         Sink sink = awaitReceive(filter, filter);
-        if (sink.receiveCode() == Code.OK) {
+        if (sink.receiveStatusCode() == Code.OK) {
             for (Message message : sink.messages()) {
                 String[] id = message.getSystemProperties().getMessageId().split(":", 2);
                 got.computeIfAbsent(id[0], key -> new ArrayList<>()).add(Integer.valueOf(id[1]));
@@ -343,7 +343,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void messagesOnlyForAbsentConsumersAreSkippedWhileAnOlderReplicaMayReadTheLog() {
+    void messagesForOfflineConsumersAreSkippedWhileFilterPersistenceIsDisabled() {
         filterPersistenceEnabled = false;
         createTopic(TopicType.NORMAL);
         subscribeBothThenDisconnectTagB();

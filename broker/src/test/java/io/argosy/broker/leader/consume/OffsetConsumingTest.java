@@ -148,7 +148,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void consumerThatChoosesAnotherOffsetInTheNewTopicKeepsIt() {
+    void pullFromANewlyChosenOffsetSucceedsAfterTopicRecreation() {
         recreateTopicWhileReading(Protocol.PULL, 6);
 
         assertThat(pull(Protocol.PULL, 5).pullStatus().getCode()).isEqualTo(Code.OK);
@@ -156,7 +156,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void commitForTheDeletedTopicSkipsNothingEvenInAGroupThatStartsAtTheEnd(Protocol protocol) {
+    void staleCommitAfterTopicRecreationSkipsNoMessagesInAGroupStartingAtLatest(Protocol protocol) {
         setStartPosition(StartPosition.LATEST);
         recreateTopicWhileReading(protocol, 6);
 
@@ -179,7 +179,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void secondMemberChoosesItsStartOffsetInANewlySubscribedTopic() {
+    void commitOnOneQueueOfANewSubscriptionLeavesOtherStartOffsetsUnset() {
         configureGroup(Optional.empty(), Optional.empty());
         leader.firstStoredMillis = leader.loop.millis() + 1000;
         for (int queueId : new int[] {0, 2}) {
@@ -219,7 +219,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void clientChoosesTheStartOffsetForPreexistingMessagesUnlessItIsConfigured() {
+    void clientChoosesTheStartOffsetUnlessTheGroupHasAStartPosition() {
         leader.firstStoredMillis = leader.loop.millis() - 1000;
         leader.publish(2, 5);
         leader.trim(2, 3);
@@ -270,7 +270,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
-    void lagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, ResetMode move) {
+    void commitsReduceLagAfterAnOffsetResetOfAnUnusedGroup(Protocol protocol, ResetMode move) {
         leader.publish(0, 4);
         leader.consumeService.seek("g", TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
         leader.loop.runUntilIdle();
@@ -300,8 +300,7 @@ class OffsetConsumingTest {
         "PULL, SEEK, true", "PULL, SKIP, true", "PULL, SEEK, false", "PULL, SKIP, false",
         "REMOTING, SEEK, true", "REMOTING, SKIP, true", "REMOTING, SEEK, false", "REMOTING, SKIP, false"
     })
-    void lowerCommitAfterAResetAppliesToEveryKindOfConsumerAndToTheLag(
-            Protocol protocol, ResetMode move, boolean committedBefore) {
+    void commitBelowTheResetOffsetRewindsAllConsumerTypes(Protocol protocol, ResetMode move, boolean committedBefore) {
         leader.publish(0, 6);
         if (committedBefore) {
             commit(protocol, 0, 1);
@@ -319,7 +318,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void remotingCommitBetweenAResetAndTheCommitOfAPullConsumerApplies() {
+    void remotingCommitCanLowerAPullConsumersCommitAfterAnOffsetReset() {
         leader.publish(0, 6);
         resetOffsetTo(ResetMode.SEEK, 1);
         commit(Protocol.PULL, 0, 5);
@@ -330,7 +329,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void lowerCommitOfAPullConsumerDoesNotMoveRunningPushConsumers() {
+    void pullConsumerCommitDoesNotRewindRunningPushConsumers() {
         leader.publish(0, 6);
         resetOffsetTo(ResetMode.SEEK, 6);
         leader.call("push", ConsumingFixture.pushRequest("g"));

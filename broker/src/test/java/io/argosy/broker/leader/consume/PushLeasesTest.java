@@ -48,7 +48,8 @@ class PushLeasesTest {
         deliverOne(pushRequest("g"));
         f.ackCode("g", deliverOne(pushRequest("g")).handle(0));
 
-        assertThat(assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS).attempt(0)).isEqualTo(1);
+        assertThat(assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS).deliveryAttempt(0))
+                .isEqualTo(1);
     }
 
     @Test
@@ -56,7 +57,7 @@ class PushLeasesTest {
         deliverOne(renewableRequest());
         f.ackCode("g", deliverOne(renewableRequest()).handle(0));
 
-        assertThat(assertRedeliveredAfter(30_000).attempt(0)).isEqualTo(1);
+        assertThat(assertRedeliveredAfter(30_000).deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -99,10 +100,10 @@ class PushLeasesTest {
     }
 
     @Test
-    void newLeaderGivesARenewingConsumerThirtySeconds() {
+    void renewableLeaseExpiresThirtySecondsAfterAFailover() {
         Sink got = deliverOne(renewableRequest());
         f.renew("c1", got.handle(0));
-        f.assertTermEndFreesMemory();
+        f.assertLeadershipLossFreesMemory();
         f.advanceTime(120_000);
 
         f.restart();
@@ -175,7 +176,7 @@ class PushLeasesTest {
         f.publish(0, 1);
         List<Integer> attempts = new ArrayList<>();
         for (int deliveries = 0; deliveries < 7; deliveries++) {
-            attempts.add(f.call("c1", renewableRequest()).attempt(0));
+            attempts.add(f.call("c1", renewableRequest()).deliveryAttempt(0));
             f.advanceTime(31_000);
         }
 
@@ -216,7 +217,7 @@ class PushLeasesTest {
     }
 
     @Test
-    void lateNegativeAcknowledgementAndASimpleConsumersLateAcknowledgementAreRejected() {
+    void lateNacksAndLateSimpleConsumerAcksAreRejected() {
         Sink pushed = deliverOne(renewableRequest());
         Sink simple = deliverOne(receiveRequest("g"));
         f.advanceTime(60_000);

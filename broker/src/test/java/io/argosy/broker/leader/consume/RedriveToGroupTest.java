@@ -91,7 +91,9 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     /** Receives and acknowledges until a receive times out; all deliveries must be first attempts. */
     private List<String> drain(String group, boolean push, String tags) {
         List<String> ids = new ArrayList<>();
-        for (Sink sink = receive(group, push, tags); sink.receiveCode() == Code.OK; sink = receive(group, push, tags)) {
+        for (Sink sink = receive(group, push, tags);
+                sink.receiveStatusCode() == Code.OK;
+                sink = receive(group, push, tags)) {
             AckMessageRequest.Builder ack =
                     AckMessageRequest.newBuilder().setGroup(resource(group)).setTopic(resource("orders"));
             for (Message message : sink.messages()) {
@@ -158,7 +160,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void redrivenMessagesUseNoBackoffProbesOfAnotherGroup() {
+    void redrivenMessagesDoNotDelayDeliveryToAnotherGroupInBackoff() {
         filters = Optional.of(Set.of());
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));

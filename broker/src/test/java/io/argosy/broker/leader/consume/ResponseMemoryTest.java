@@ -60,22 +60,22 @@ final class ResponseMemoryTest {
         f.loop.runUntilIdle();
 
         assertThat(waiting.ids()).containsExactly("M0-0");
-        assertThat(waiting.attempt(0)).isEqualTo(1);
+        assertThat(waiting.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
-    void receiveWithoutMemoryDuringItsPollIsToldToRetryAndLeasesNothing() {
+    void receiveThatTimesOutWaitingForMemoryIsRetryableAndLeasesNothing() {
         f.publish(0, 1, LARGE_BODY);
         leaveFreeMemory(LARGE_BODY_BYTES);
         Sink waiting = f.call("c1", receiveRequest("g"));
 
         f.advanceTime(5_000);
-        assertThat(waiting.receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(waiting.receiveStatusCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
 
         f.responseBudget.release(f.responseBudget.usedBytes());
         Sink next = f.call("c2", receiveRequest("g"));
         assertThat(next.ids()).containsExactly("M0-0");
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test

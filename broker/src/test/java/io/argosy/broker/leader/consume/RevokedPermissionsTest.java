@@ -18,11 +18,11 @@ class RevokedPermissionsTest {
         f.permissionsRevoked = true;
         f.publish(0, 1);
 
-        assertThat(waits.receiveCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(waits.receiveStatusCode()).isEqualTo(Code.FORBIDDEN);
         f.permissionsRevoked = false;
         Sink other = f.call("c2", pushRequest("g"));
         assertThat(other.ids()).hasSize(1);
-        assertThat(other.attempt(0)).isEqualTo(1);
+        assertThat(other.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test

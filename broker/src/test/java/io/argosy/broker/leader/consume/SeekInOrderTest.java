@@ -82,12 +82,12 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         assertThat(next.hasResponse()).isFalse();
         assertThat(acknowledge(old.messages().get(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(next.ids()).containsExactly("a1");
-        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
         assertThat(progress().baseOffset()).isZero();
     }
 
     @Test
-    void inFlightMessageIsKnownAfterASeekAndFailover() {
+    void inFlightMessageIsNotRedeliveredAfterASeekAndFailover() {
         send("a1");
         assertThat(receive("old", true, "first").ids()).containsExactly("a1");
         advanceTime(96); // The lease is confirmed.
@@ -195,7 +195,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         advanceTime(2);
 
         assertThat(early.ids()).containsExactly("a2", "a3");
-        assertThat(early.attempt(0)).isEqualTo(1);
+        assertThat(early.deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
@@ -228,7 +228,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
     /** Else the message group would wait for a consumer that does not know of the message. */
     @Test
-    void possiblyLostDeliveryBlocksOnlyBriefly() {
+    void deliveryToADisconnectedConsumerBlocksTheMessageGroupOnlyBriefly() {
         send("a1", "a2");
         receive("old", true);
         seek(ResetMode.SEEK, 1);

@@ -105,7 +105,7 @@ class SeekTest {
         assertThat(f.ackCode("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         Sink again = f.call("c1", pushRequest("g"));
         assertThat(again.ids()).hasSize(5);
-        assertThat(again.attempt(0)).isEqualTo(1);
+        assertThat(again.deliveryAttempt(0)).isEqualTo(1);
         assertThat(f.ackCode("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.ackCode("g", again.handle(1))).isEqualTo(Code.OK);
         f.restart();
@@ -126,7 +126,7 @@ class SeekTest {
 
     /** Its replica calls again at once, as after a change of leader. */
     @Test
-    void waitingConsumerIsToldToPollAgain() {
+    void seekMakesPendingLongPollsRetry() {
         f.publish(0, 1);
         f.call("c1", pushRequest("g"));
         Sink waiting = f.call("c2", pushRequest("g"));

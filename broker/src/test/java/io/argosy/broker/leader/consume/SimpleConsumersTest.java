@@ -10,28 +10,28 @@ import org.junit.jupiter.api.Test;
 class SimpleConsumersTest extends ConsumerGroupFixture {
 
     /** Longer than a message is invisible. */
-    private static final int PAST_EXPIRY_SECONDS = 31;
+    private static final int LONGER_THAN_INVISIBILITY_SECONDS = 31;
 
     @Test
-    void possiblyLostResponseUsesNoAttempt() {
+    void possiblyLostResponseDoesNotCountAsADeliveryAttempt() {
         setRetryPolicy(1, 1);
         publish(1);
         receive(false);
         disconnectClient();
         receive(false);
-        advanceTime(PAST_EXPIRY_SECONDS);
+        advanceTime(LONGER_THAN_INVISIBILITY_SECONDS);
 
         assertThat(deadLetters()).isEmpty();
-        assertThat(receive(false).attempt(0)).isEqualTo(1);
+        assertThat(receive(false).deliveryAttempt(0)).isEqualTo(1);
     }
 
     @Test
-    void consumerExitUsesAnAttempt() {
+    void consumerExitCountsAsADeliveryAttempt() {
         setRetryPolicy(1, 1);
         publish(1);
         receive(false);
         disconnectClient();
-        advanceTime(PAST_EXPIRY_SECONDS);
+        advanceTime(LONGER_THAN_INVISIBILITY_SECONDS);
 
         assertThat(deadLetters()).hasSize(1);
     }
@@ -45,7 +45,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
 
         failOver();
         receive(false);
-        advanceTime(PAST_EXPIRY_SECONDS);
+        advanceTime(LONGER_THAN_INVISIBILITY_SECONDS);
 
         assertThat(deadLetters()).isEmpty();
     }
@@ -59,7 +59,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
         receive(false);
         advanceTime(1);
         assertThat(nack(had.messages().get(0), 20, "grpc-java")).isEqualTo(Code.OK);
-        advanceTime(PAST_EXPIRY_SECONDS);
+        advanceTime(LONGER_THAN_INVISIBILITY_SECONDS);
 
         assertThat(deadLetters()).hasSize(1);
     }

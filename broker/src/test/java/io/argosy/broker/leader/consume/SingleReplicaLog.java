@@ -64,7 +64,7 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         }
     }
 
-    void holdReads(boolean hold) {
+    void setReadsPaused(boolean hold) {
         readsPaused = hold;
         if (!hold) {
             pendingReads.forEach(read -> read.complete((long) entries.size()));

@@ -41,7 +41,7 @@ final class CommandProposerTest {
     }
 
     @Test
-    void handOverAcknowledgesTheChangesInFlight() {
+    void inFlightWritesAreStillAcknowledgedDuringAHandOver() {
         mode.set(Mode.HANDING_OVER);
         raft.resumeCommits();
 

@@ -36,7 +36,7 @@ final class LeadershipTrackerTest {
     }
 
     @Test
-    void followerThatAppliesTheLeadersTermDoesNotServe() {
+    void followerDoesNotStartServingAfterApplyingACurrentTermEntry() {
         leadership.onRoleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.of(OTHER)));
         leadership.onApplied(List.of(entry(10, 3)));
 

@@ -21,7 +21,7 @@ class PerUserLruCacheTest {
     }
 
     @Test
-    void digestFindsTheEntriesOfAllUsersThatWereNotEvicted() {
+    void lookupByKeyDigestReturnsTheCachedEntriesOfAllUsers() {
         PerUserLruCache<Integer> entries = new PerUserLruCache<>(4);
         entries.put(keyOfUser("first", "a"), -1);
         entries.put(keyOfUser("second", "a"), -2);

@@ -28,7 +28,7 @@ class TopicAccessCheckerTest {
     private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
 
     @BeforeEach
-    void create() {
+    void createTopic() {
         leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
     }
 
@@ -54,7 +54,7 @@ class TopicAccessCheckerTest {
     }
 
     @Test
-    void callerWithoutPermissionCannotTellAClosedTopicFromAMissingOne() {
+    void unauthorizedCallerGetsTheSameErrorForDisabledAndMissingTopics() {
         setTopicPermission(TopicPermission.NONE);
         TopicAccessChecker denying = new TopicAccessChecker(leader.topics, (caller, action, resource, name) -> false);
 
@@ -69,7 +69,7 @@ class TopicAccessCheckerTest {
     }
 
     @Test
-    void receivedMessagesCanBeAckedWhileTheTopicIsClosed() {
+    void receivedMessagesCanBeAckedWhileTheTopicIsDisabled() {
         setTopicPermission(TopicPermission.NONE);
 
         assertThat(topicAccess

@@ -39,7 +39,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private final int[] messageGroupHashes = new int[MESSAGES];
     private final boolean[] acked = new boolean[MESSAGES];
     /** The in-flight messages, by offset. */
-    private final Map<Long, ReceiptHandle> hands = new TreeMap<>();
+    private final Map<Long, ReceiptHandle> inFlightHandlesByOffset = new TreeMap<>();
 
     private Random random = new Random();
     private Optional<SubscriptionDispatcher> subscription = Optional.empty();
@@ -47,7 +47,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private long nowMillis = 1;
     private int unackedCount = MESSAGES;
     /** The unacknowledged offsets of each message group. */
-    private final Map<Integer, NavigableSet<Long>> unackedByHash = new HashMap<>();
+    private final Map<Integer, NavigableSet<Long>> unackedOffsetsByGroupHash = new HashMap<>();
 
     private SubscriptionDispatcher subscription() {
         return subscription.orElseThrow();
@@ -81,7 +81,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         for (int offset = 0; offset < MESSAGES; offset++) {
             // A hash of 0 is a message without a group; some groups are rare.
             messageGroupHashes[offset] = Math.min(random.nextInt(groups + 1), random.nextInt(groups + 1));
-            unackedByHash
+            unackedOffsetsByGroupHash
                     .computeIfAbsent(messageGroupHashes[offset], hash -> new TreeSet<>())
                     .add((long) offset);
         }
@@ -102,7 +102,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
             } else if (roll < 960) {
                 nowMillis += random.nextInt(LEASE_MILLIS);
                 subscription().leases.expire(nowMillis);
-                hands.values().removeIf(handle -> handle.visibleAtMillis() <= nowMillis);
+                inFlightHandlesByOffset.values().removeIf(handle -> handle.visibleAtMillis() <= nowMillis);
             } else if (roll < 970) {
                 reserveMessageForDeadLettering();
             } else if (roll == 970) {
@@ -114,9 +114,9 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
 
         assertThat(subscription().leases.progress(0).orElseThrow().baseOffset()).isEqualTo(MESSAGES);
         assertThat(leaseMessages()).isZero();
-        assertThat(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS).categoryBytes())
+        assertThat(memory.accountFor(LeaderMemoryBudget.Category.MESSAGE_GROUPS).categoryBytes())
                 .isZero();
-        assertThat(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+        assertThat(memory.accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
                 .isZero();
     }
 
@@ -126,15 +126,15 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         FifoDeliveryScheduler groups = new FifoDeliveryScheduler(
                 0,
                 offset -> acked[(int) offset],
-                new MemoryCharge(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS)));
-        groups.block(50);
+                new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.MESSAGE_GROUPS)));
+        groups.blockMessageGroupOf(50);
         assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(50, 51));
         groups.onScanned(50, List.of(7));
         assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(0, 100));
         groups.onScanned(0, Collections.nCopies(100, 7));
         assertThat(groups.hasReadyGroup()).isFalse();
 
-        groups.unblock(50);
+        groups.unblockMessageGroupOf(50);
 
         for (long offset = 0; offset < 100; offset++) {
             if (!groups.hasReadyGroup()) {
@@ -142,7 +142,8 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
                         groups.scan(0, 100, false).orElseThrow();
                 groups.onScanned(back.from(), Collections.nCopies((int) (back.limit() - back.from()), 7));
             }
-            FifoDeliveryScheduler.PendingGroup group = groups.pollReadyGroup().orElseThrow();
+            FifoDeliveryScheduler.PendingMessageGroup group =
+                    groups.pollReadyGroup().orElseThrow();
             assertThat(group.nextOffsets(1)).containsExactly(offset);
             groups.onDelivered(group, offset);
             acked[(int) offset] = true;
@@ -170,7 +171,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         for (LeasedBatch.LeasedRange slice : delivery.ranges()) {
             for (long offset = slice.firstOffset(); offset < slice.firstOffset() + slice.count(); offset++) {
                 response.add(ReceiptHandle.of(
-                        slice.queue().key, subscription().leases.groupHash(), offset, slice.lease()));
+                        slice.queue().key, subscription().leases.consumerGroupHash(), offset, slice.lease()));
             }
         }
         Set<Long> offsets = response.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
@@ -180,7 +181,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
                     .forEach(slice ->
                             subscription().leases.undoLeases(0, slice.firstOffset(), slice.count(), slice.lease()));
         } else {
-            response.forEach(handle -> hands.put(handle.offset(), handle));
+            response.forEach(handle -> inFlightHandlesByOffset.put(handle.offset(), handle));
         }
         return response.size();
     }
@@ -189,20 +190,20 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private void assertNextInOrder(Set<Long> response) {
         BitSet groups = new BitSet();
         for (long offset : response) {
-            if (acked[(int) offset] || hands.containsKey(offset)) {
+            if (acked[(int) offset] || inFlightHandlesByOffset.containsKey(offset)) {
                 throw new AssertionError(offset + " came although it is acknowledged or held");
             }
             if (messageGroupHashes[(int) offset] != 0) {
                 groups.set(messageGroupHashes[(int) offset]);
                 // A predecessor in the same response has its own predecessor checked by this loop.
-                Long before = unackedInGroupOf(offset).lower(offset);
+                Long before = unackedOffsetsInSameMessageGroup(offset).lower(offset);
                 if (before != null && !response.contains(before)) {
                     throw new AssertionError(offset + " came before " + before);
                 }
             }
         }
         if (!groups.isEmpty()) {
-            for (long held : hands.keySet()) {
+            for (long held : inFlightHandlesByOffset.keySet()) {
                 if (groups.get(messageGroupHashes[(int) held])) {
                     throw new AssertionError(response + " came while " + held + " is held");
                 }
@@ -210,25 +211,25 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         }
     }
 
-    private NavigableSet<Long> unackedInGroupOf(long offset) {
-        return requireNonNull(unackedByHash.get(messageGroupHashes[(int) offset]));
+    private NavigableSet<Long> unackedOffsetsInSameMessageGroup(long offset) {
+        return requireNonNull(unackedOffsetsByGroupHash.get(messageGroupHashes[(int) offset]));
     }
 
     private void markAcknowledged(long offset) {
         acked[(int) offset] = true;
-        unackedInGroupOf(offset).remove(offset);
+        unackedOffsetsInSameMessageGroup(offset).remove(offset);
         unackedCount--;
     }
 
     private void acknowledgeOneMessage() {
-        if (!hands.isEmpty()) {
-            ReceiptHandle handle = hands.values().stream()
-                    .skip(random.nextInt(hands.size()))
+        if (!inFlightHandlesByOffset.isEmpty()) {
+            ReceiptHandle handle = inFlightHandlesByOffset.values().stream()
+                    .skip(random.nextInt(inFlightHandlesByOffset.size()))
                     .findFirst()
                     .orElseThrow();
             assertThat(subscription().leases.validate(handle, nowMillis)).isEqualTo(LeaseTable.HandleStatus.VALID);
             subscription().leases.ack(handle);
-            hands.remove(handle.offset());
+            inFlightHandlesByOffset.remove(handle.offset());
             markAcknowledged(handle.offset());
         }
     }
@@ -236,7 +237,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     /** As for a message that is about to be deleted: it goes to the dead letters, or comes back. */
     private void reserveMessageForDeadLettering() {
         List<Long> attempted = subscription().leases.unackedOffsets(0, MESSAGES).stream()
-                .filter(offset -> !hands.containsKey(offset))
+                .filter(offset -> !inFlightHandlesByOffset.containsKey(offset))
                 .toList();
         if (!attempted.isEmpty()) {
             long offset = attempted.get(random.nextInt(attempted.size()));
@@ -259,7 +260,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
             for (long offset = from; offset < end; offset++) {
                 seen.add(messageGroupHashes[(int) offset]);
             }
-            asking.onGroupsScanned(queueId, 0, from, seen);
+            asking.onMessageGroupsScanned(queueId, 0, from, seen);
         });
     }
 }

@@ -11,7 +11,7 @@ public final class LeaderMemoryAssertions {
 
     public static void assertAllFreed(LeaderMemoryBudget memory) {
         for (LeaderMemoryBudget.Category use : LeaderMemoryBudget.Category.values()) {
-            assertThat(memory.of(use).categoryBytes()).as(use.label()).isZero();
+            assertThat(memory.accountFor(use).categoryBytes()).as(use.label()).isZero();
         }
     }
 }

@@ -18,14 +18,14 @@ import java.util.function.LongToIntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The memory that a leader needs for one queue whose backlog exceeds {@link ConsumeConfig#offsetSpanMax}. */
+/** The memory that a leader needs for one queue whose backlog exceeds {@link ConsumeConfig#offsetsBeyondFirstUnackedMax}. */
 class LongBacklogsTest extends SubscriptionFixture {
 
     /** The ordinary run divides the span, the backlog and the memory bounds that depend on them by this factor. */
     private static final int SCALE_DOWN_FACTOR = LongRun.ENABLED ? 1 : 4;
 
     private static final ConsumeConfig CONFIG = new ConsumeConfig(
-            ConsumeConfig.DEFAULT.offsetSpanMax() / SCALE_DOWN_FACTOR,
+            ConsumeConfig.DEFAULT.offsetsBeyondFirstUnackedMax() / SCALE_DOWN_FACTOR,
             ConsumeConfig.DEFAULT.leasesMax(),
             ConsumeConfig.DEFAULT.longPollsPerSubscriptionMax(),
             ConsumeConfig.DEFAULT.longPollsMax(),
@@ -38,7 +38,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     private static final int SHORT_BACKLOG_MESSAGES = LongRun.ENABLED ? MESSAGES : 220_000;
 
     private static final int MESSAGES_PER_SCAN = 65_536;
-    private static final int GROUPS_PER_SCAN = 4096;
+    private static final int MESSAGE_GROUP_HASHES_PER_SCAN = 4096;
     private static final int MATCHES_PER_SCAN_MAX = 1024;
 
     private static final MessageFilter RARE_FILTER = MessageFilter.ofTags("rare");
@@ -48,7 +48,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     private static final MessageFilter ODD_FILTER = MessageFilter.ofTags("odd");
 
     private LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
-    private LongToIntFunction groupHash = offset -> 0;
+    private LongToIntFunction messageGroupHashByOffset = offset -> 0;
     private SubscriptionDispatcher subscription = subscription(false);
     private long lastLeaseNonce;
     private int scannedCount;
@@ -83,8 +83,8 @@ class LongBacklogsTest extends SubscriptionFixture {
         List<ReceiptHandle> handles = new ArrayList<>();
         for (LeasedBatch.LeasedRange slice : delivery.ranges()) {
             for (long offset = slice.firstOffset(); offset < slice.firstOffset() + slice.count(); offset++) {
-                handles.add(
-                        ReceiptHandle.of(slice.queue().key, subscription.leases.groupHash(), offset, slice.lease()));
+                handles.add(ReceiptHandle.of(
+                        slice.queue().key, subscription.leases.consumerGroupHash(), offset, slice.lease()));
             }
         }
         return handles;
@@ -106,7 +106,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     }
 
     @Test
-    void userThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
+    void userThatNeverAcksCannotExhaustTheMemoryOfOtherUsers() {
         memory = new LeaderMemoryBudget(4000L * LeaseTable.BYTES_PER_LEASE); // 2,000 messages can be in flight.
         SubscriptionDispatcher ofGreedy = subscription(false);
         subscription = ofGreedy;
@@ -134,7 +134,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     }
 
     @Test
-    void oneMessageThatIsNotAcknowledgedBlocksNoOther() {
+    void unackedMessageDoesNotBlockOtherMessages() {
         List<ReceiptHandle> stuck = leaseMessages("slow", MessageFilter.ALL, 1);
         int others = 0;
         for (List<ReceiptHandle> taken = leaseMessages("c", MessageFilter.ALL, 1024);
@@ -146,10 +146,12 @@ class LongBacklogsTest extends SubscriptionFixture {
 
         assertThat(others).isEqualTo(MESSAGES - 1);
         assertThat(baseOffset()).isZero();
-        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).categoryBytes()).isLessThan(100_000 / SCALE_DOWN_FACTOR);
+        assertThat(memory.accountFor(Category.ACKNOWLEDGED_MESSAGES).categoryBytes())
+                .isLessThan(100_000 / SCALE_DOWN_FACTOR);
         ack(stuck);
         assertThat(baseOffset()).isEqualTo(MESSAGES);
-        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).categoryBytes()).isZero();
+        assertThat(memory.accountFor(Category.ACKNOWLEDGED_MESSAGES).categoryBytes())
+                .isZero();
     }
 
     /** One consumer wants 1 in 10,000, the other one everything, slowly. */
@@ -165,14 +167,15 @@ class LongBacklogsTest extends SubscriptionFixture {
         }
 
         assertThat(found).isEqualTo(MESSAGES / 10_000);
-        assertThat(memory.of(Category.FILTERED_MESSAGES).categoryBytes()).isLessThan((1 << 20) / SCALE_DOWN_FACTOR);
+        assertThat(memory.accountFor(Category.FILTERED_MESSAGES).categoryBytes())
+                .isLessThan((1 << 20) / SCALE_DOWN_FACTOR);
     }
 
     /** One message of "other" comes after each long run of "stuck". */
     @Test
     void oneStuckMessageGroupBlocksNoOther() {
         long run = 1_000_000 / SCALE_DOWN_FACTOR;
-        groupHash = offset -> offset % run == run - 1 ? 2 : 1;
+        messageGroupHashByOffset = offset -> offset % run == run - 1 ? 2 : 1;
         subscription = subscription(true);
         List<ReceiptHandle> stuck = leaseMessages("slow", MessageFilter.ALL, 1);
 
@@ -182,7 +185,7 @@ class LongBacklogsTest extends SubscriptionFixture {
             ack(other);
         }
         assertThat(leaseMessages("c", MessageFilter.ALL, 1)).isEmpty();
-        assertThat(memory.of(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(10_000);
+        assertThat(memory.accountFor(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(10_000);
 
         ack(stuck);
         for (long offset = 1; offset < 100_000; ) {
@@ -193,13 +196,13 @@ class LongBacklogsTest extends SubscriptionFixture {
             }
             ack(next);
         }
-        assertThat(memory.of(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(20_000);
+        assertThat(memory.accountFor(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(20_000);
     }
 
     /** Each look back serves all groups that wait for it. */
     @Test
     void unblockedMessageGroupsAreScannedInBatches() {
-        groupHash = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
+        messageGroupHashByOffset = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
         subscription = dispatcherWithBacklog(true, SHORT_BACKLOG_MESSAGES);
         List<ReceiptHandle> stuck = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
@@ -217,7 +220,7 @@ class LongBacklogsTest extends SubscriptionFixture {
         }
 
         assertThat(others).isEqualTo(SHORT_BACKLOG_MESSAGES - stuck.size());
-        assertThat(scannedCount).isPositive().isLessThan(10 * SHORT_BACKLOG_MESSAGES / GROUPS_PER_SCAN);
+        assertThat(scannedCount).isPositive().isLessThan(10 * SHORT_BACKLOG_MESSAGES / MESSAGE_GROUP_HASHES_PER_SCAN);
     }
 
     private static boolean matches(MessageFilter filter, long offset) {
@@ -227,7 +230,7 @@ class LongBacklogsTest extends SubscriptionFixture {
         return filter.equals(MATCH_ALL_FILTER) || offset % 10_000 == 9_999;
     }
 
-    private void runScans() {
+    private void runPendingScans() {
         while (!pendingScans.isEmpty()) {
             pendingScans.pollFirst().run();
         }
@@ -251,17 +254,19 @@ class LongBacklogsTest extends SubscriptionFixture {
         offlineFilters = Set.of(EVEN_FILTER);
 
         assertThat(consumeAll(ODD_FILTER)).isEqualTo(SHORT_BACKLOG_MESSAGES / 2);
-        runScans();
+        runPendingScans();
 
         assertThat(baseOffset()).isZero();
-        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).categoryBytes()).isLessThan(SHORT_BACKLOG_MESSAGES / 6);
-        assertThat(memory.of(Category.FILTERED_MESSAGES).categoryBytes()).isLessThan(50_000);
+        assertThat(memory.accountFor(Category.ACKNOWLEDGED_MESSAGES).categoryBytes())
+                .isLessThan(SHORT_BACKLOG_MESSAGES / 6);
+        assertThat(memory.accountFor(Category.FILTERED_MESSAGES).categoryBytes())
+                .isLessThan(50_000);
         offlineFilters = Set.of();
         assertThat(consumeAll(EVEN_FILTER)).isEqualTo(SHORT_BACKLOG_MESSAGES / 2);
     }
 
     @Test
-    void messagesForAnAbsentConsumerAreDroppedBeforeTheirMemoryBlocksOthers() {
+    void backlogOfAnOfflineConsumerIsDroppedUnderMemoryPressure() {
         subscription.close();
         memory = new LeaderMemoryBudget(300_000 / SCALE_DOWN_FACTOR);
         subscription = subscription(false);
@@ -277,7 +282,7 @@ class LongBacklogsTest extends SubscriptionFixture {
         assertThat(firstRetainedOffset).isPositive();
         assertThat(baseOffset()).isGreaterThanOrEqualTo(firstRetainedOffset);
         offlineFilters = Set.of();
-        assertThat(consumeAll(EVEN_FILTER)).isGreaterThan(CONFIG.offsetSpanMax() / 4);
+        assertThat(consumeAll(EVEN_FILTER)).isGreaterThan(CONFIG.offsetsBeyondFirstUnackedMax() / 4);
     }
 
     @Test
@@ -285,7 +290,7 @@ class LongBacklogsTest extends SubscriptionFixture {
         ReceiptHandle held = leaseMessages("c", EVEN_FILTER, 1).get(0);
         leaseMessages("c", ODD_FILTER, 1);
         subscription.reapplyFilters();
-        runScans();
+        runPendingScans();
         subscription.reapplyFilters();
 
         assertThat(baseOffset()).isEqualTo(held.offset());
@@ -300,7 +305,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     }
 
     @Override
-    public void onEvicted(int queueId, long before) {
+    public void onOfflineConsumerBacklogEvicted(int queueId, long before) {
         firstRetainedOffset = before;
     }
 
@@ -316,7 +321,7 @@ class LongBacklogsTest extends SubscriptionFixture {
                 }
                 at++;
             }
-            subscription.onScanned(queueId, matches, at, wanted);
+            subscription.onFilterScanCompleted(queueId, matches, at, wanted);
         });
     }
 
@@ -325,10 +330,10 @@ class LongBacklogsTest extends SubscriptionFixture {
         scannedCount++;
         pendingScans.addLast(() -> {
             List<Integer> hashes = new ArrayList<>();
-            for (long offset = from; offset < Math.min(limit, from + GROUPS_PER_SCAN); offset++) {
-                hashes.add(groupHash.applyAsInt(offset));
+            for (long offset = from; offset < Math.min(limit, from + MESSAGE_GROUP_HASHES_PER_SCAN); offset++) {
+                hashes.add(messageGroupHashByOffset.applyAsInt(offset));
             }
-            subscription.onGroupsScanned(queueId, 0, from, hashes);
+            subscription.onMessageGroupsScanned(queueId, 0, from, hashes);
         });
     }
 }

@@ -15,7 +15,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     private record ScheduledTask(long nanoTime, long sequence, Runnable task) {}
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
-    private final TreeSet<ScheduledTask> alarms =
+    private final TreeSet<ScheduledTask> scheduledTasks =
             new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::sequence));
     private Runnable afterIteration = () -> {};
     private long nanoTime = 1_000_000_000L;
@@ -30,8 +30,8 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     @Override
     public Timer scheduleAt(long at, Runnable task) {
         ScheduledTask alarm = new ScheduledTask(at, nextSequence++, task);
-        alarms.add(alarm);
-        return () -> alarms.remove(alarm);
+        scheduledTasks.add(alarm);
+        return () -> scheduledTasks.remove(alarm);
     }
 
     @Override
@@ -74,8 +74,8 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     public void advance(Duration duration) {
         runUntilIdle();
         long until = nanoTime + duration.toNanos();
-        while (!alarms.isEmpty() && alarms.first().nanoTime <= until) {
-            ScheduledTask alarm = alarms.pollFirst();
+        while (!scheduledTasks.isEmpty() && scheduledTasks.first().nanoTime <= until) {
+            ScheduledTask alarm = scheduledTasks.pollFirst();
             nanoTime = Math.max(nanoTime, alarm.nanoTime);
             alarm.task.run();
             runUntilIdle();

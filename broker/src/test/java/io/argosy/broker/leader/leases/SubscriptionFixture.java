@@ -39,7 +39,7 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
     public void onUnfilteredSubscription() {}
 
     @Override
-    public void onEvicted(int queueId, long before) {
+    public void onOfflineConsumerBacklogEvicted(int queueId, long before) {
         throw new AssertionError("there is no filter");
     }
 
@@ -49,7 +49,7 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
     }
 
     @Override
-    public void onDropped(int queueId, long offset) {}
+    public void onUnmatchedRedeliverySkipped(int queueId, long offset) {}
 
     @Override
     public boolean isLastAttempt(int attempt) {

@@ -73,11 +73,12 @@ class CompactBatchPublisherTest {
         assertThat(publish(batch(1, 3, 1, "a", "b", "c"))).isEqualTo(new Outcome.Done<>(0L));
         assertThat(publish(batch(1, 3, 2, "d"))).isEqualTo(new Outcome.Done<>(3L));
         assertThat(publish(batch(1, 0, 1, "e"))).isEqualTo(new Outcome.Done<>(0L));
-        assertThat(leader.compact.stored().messages()).isEqualTo(5);
+        assertThat(leader.compactBatchApplier.storedMessageCounters().messages())
+                .isEqualTo(5);
     }
 
     @Test
-    void consumersWithoutBatchesSeeOrdinaryMessages() throws Exception {
+    void consumersWithoutBatchSupportGetIndividualMessages() throws Exception {
         publish(batch(0x0102030405060708L, 3, 1, "a", "bb", "c"));
 
         List<StoredMessage> messages = leader.messages(1, 3);
@@ -170,7 +171,7 @@ class CompactBatchPublisherTest {
         publish(batch(1, 3, 1, "a"));
         publish(batch(1, 3, 5, "b"));
 
-        assertThat(code(publish(batch(1, 3, 4, "late")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_ID);
+        assertThat(errorCodeOf(publish(batch(1, 3, 4, "late")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_ID);
         assertThat(leader.queues.maxOffset(1, 3)).isEqualTo(2);
     }
 
@@ -216,20 +217,22 @@ class CompactBatchPublisherTest {
         byte[] corrupted = batch(1, 0, 1, "a");
         corrupted[corrupted.length - 1] ^= 1;
 
-        assertThat(code(publish(corrupted))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
-        assertThat(code(publish(new byte[0]))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
-        assertThat(code(publish(batch(1, 0, 1, "a", "")))).isEqualTo(ErrorCode.MESSAGE_BODY_EMPTY);
-        assertThat(code(publish(batch(1, 0, 1, "x".repeat((4 << 20) + 1)))))
+        assertThat(errorCodeOf(publish(corrupted))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(errorCodeOf(publish(new byte[0]))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(errorCodeOf(publish(batch(1, 0, 1, "a", "")))).isEqualTo(ErrorCode.MESSAGE_BODY_EMPTY);
+        assertThat(errorCodeOf(publish(batch(1, 0, 1, "x".repeat((4 << 20) + 1)))))
                 .isEqualTo(ErrorCode.MESSAGE_BODY_TOO_LARGE);
-        assertThat(code(publish(batch(1, 0, 1, "x".repeat(3 << 20), "x".repeat(3 << 20)))))
+        assertThat(errorCodeOf(publish(batch(1, 0, 1, "x".repeat(3 << 20), "x".repeat(3 << 20)))))
                 .isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
-        assertThat(code(publish(taggedBatch(1, 0, 1, "a|b", "p")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_TAG);
-        assertThat(code(publish(taggedBatch(1, 0, 1, "a", "TAGS")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_PROPERTY_KEY);
-        assertThat(code(publish(batch(1, 8, 1, "no such queue")))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-        assertThat(leader.compact.stored().messages()).isZero();
+        assertThat(errorCodeOf(publish(taggedBatch(1, 0, 1, "a|b", "p")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_TAG);
+        assertThat(errorCodeOf(publish(taggedBatch(1, 0, 1, "a", "TAGS"))))
+                .isEqualTo(ErrorCode.ILLEGAL_MESSAGE_PROPERTY_KEY);
+        assertThat(errorCodeOf(publish(batch(1, 8, 1, "no such queue")))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(leader.compactBatchApplier.storedMessageCounters().messages())
+                .isZero();
     }
 
-    private static ErrorCode code(Outcome<Long> result) {
+    private static ErrorCode errorCodeOf(Outcome<Long> result) {
         return rejection(result).code();
     }
 
@@ -246,11 +249,11 @@ class CompactBatchPublisherTest {
         leader.raft.rejectProposalsWith(new ProposeResult.Indeterminate(1));
         assertThat(publish(batch(1, 0, 1, "a"))).isEqualTo(new Outcome.Unknown<>());
         leader.raft.rejectProposalsWith(new ProposeResult.Busy("full"));
-        assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
+        assertThat(errorCodeOf(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         leader.raft.acceptAllProposals();
         leader.gate = () -> Optional.of("disk full");
-        assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-        leader.gate = LeaderFixture.gateRejecting("orders", "group billing is slow");
+        assertThat(errorCodeOf(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
+        leader.gate = LeaderFixture.rejectingWriteGate("orders", "group billing is slow");
         BrokerError slow = rejection(publish(batch(1, 0, 1, "a")));
         assertThat(slow.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(slow.text()).isEqualTo("group billing is slow");
@@ -269,6 +272,6 @@ class CompactBatchPublisherTest {
 
         leader.raft.resumeCommits();
 
-        assertThat(code(results.get(0))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(errorCodeOf(results.get(0))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }
 }

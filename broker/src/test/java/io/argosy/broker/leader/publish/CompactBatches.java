@@ -73,7 +73,7 @@ public final class CompactBatches {
 
     /** As a leader proposes it. */
     public static ByteBuffer command(byte[] batch, long timestampMillis, int topicId) {
-        CompactBatch.stampHeader(batch, 0, timestampMillis, topicId);
+        CompactBatch.writeTimestampAndTopicId(batch, 0, timestampMillis, topicId);
         return ByteBuffer.wrap(batch);
     }
 }

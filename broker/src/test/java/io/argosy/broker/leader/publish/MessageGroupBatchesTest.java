@@ -65,8 +65,8 @@ final class MessageGroupBatchesTest {
         assertThat(last.getMessageType()).isEqualTo(MessageType.FIFO);
         assertThat(last.getTag()).isEqualTo("tag");
         List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC_ID, 1, 0, 3);
-        assertThat(ranges.get(1).groupHash(0)).isEqualTo(ranges.get(0).groupHash(0));
-        assertThat(ranges.get(1).groupHash(1)).isEqualTo(BytesHash.ofTag(GROUPS.get(1)));
+        assertThat(ranges.get(1).messageGroupHash(0)).isEqualTo(ranges.get(0).messageGroupHash(0));
+        assertThat(ranges.get(1).messageGroupHash(1)).isEqualTo(BytesHash.ofTag(GROUPS.get(1)));
         assertThat(ranges.get(1).tagHash(1)).isEqualTo(BytesHash.ofTag("tag"));
     }
 
@@ -74,37 +74,38 @@ final class MessageGroupBatchesTest {
     void messageGroupsAreNotRemappedToAddedQueues() {
         alterTopic(TopicType.FIFO, 4);
 
-        assertThat(MessageGroupPartitioner.queueCountIn(sendUnbatched(GROUP))).isEqualTo(2);
-        assertThat(code(publish(batch(3, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(MessageGroupPartitioner.fifoQueueCountOf(sendUnbatched(GROUP)))
+                .isEqualTo(2);
+        assertThat(errorCodeOf(publish(batch(3, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(publish(batch(1, 2, GROUP))).isEqualTo(new Outcome.Done<>(1L));
     }
 
     @Test
-    void messageGroupOfAnotherQueueRejectsTheWholeBatch() {
+    void batchIsRejectedIfAMessageGroupMapsToAnotherQueue() {
         String other = IntStream.range(0, 100)
                 .mapToObj(number -> "order-" + number)
                 .filter(group -> MessageGroupPartitioner.queueOf(BytesHash.ofTag(group), 2) == 0)
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(code(publish(batch(1, 1, GROUP, other)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
-        assertThat(code(publish(batch(7, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(errorCodeOf(publish(batch(1, 1, GROUP, other)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(errorCodeOf(publish(batch(7, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(leader.messages(TOPIC_ID, 1)).isEmpty();
     }
 
     @Test
-    void retryGetsTheOriginalResponseEvenAfterGroupsHaveMovedAndARestart() {
+    void retriedBatchGetsTheOriginalResponseAfterQueueRemappingAndRestart() {
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
-        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(errorCodeOf(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         alterTopic(TopicType.NORMAL, 4);
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
         alterTopic(TopicType.FIFO, 4);
 
         leader.store.flush();
-        leader = new LeaderFixture(((InMemoryStateStore) leader.store).crash(), leader.raft.entries());
+        leader = new LeaderFixture(((InMemoryStateStore) leader.store).crashAndReopen(), leader.raft.entries());
 
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
-        assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(errorCodeOf(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(publish(batch(3, 3, GROUP))).isEqualTo(new Outcome.Done<>(0L));
     }
 
@@ -112,15 +113,17 @@ final class MessageGroupBatchesTest {
     void nonFifoTopicRejectsMessageGroups() {
         alterTopic(TopicType.NORMAL, 2);
 
-        assertThat(code(publish(batch(1, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
-        assertThat(MessageGroupPartitioner.queueCountIn(sendUnbatched(GROUP))).isZero();
+        assertThat(errorCodeOf(publish(batch(1, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(MessageGroupPartitioner.fifoQueueCountOf(sendUnbatched(GROUP)))
+                .isZero();
     }
 
     @Test
     void messageGroupBatchesAreDisabledBelowTheFeatureLevel() {
         leader = leaderAtFeatureLevel(Feature.BATCH_VERSION_2.level() - 1);
 
-        assertThat(MessageGroupPartitioner.queueCountIn(sendUnbatched(GROUP))).isZero();
+        assertThat(MessageGroupPartitioner.fifoQueueCountOf(sendUnbatched(GROUP)))
+                .isZero();
         assertThat(publish(batch(1, 1, GROUP)).error()).isPresent();
         assertThat(leader.raft.entries()).hasSize(3);
     }
@@ -134,10 +137,10 @@ final class MessageGroupBatchesTest {
         String[] many = new String[20_000];
         Arrays.fill(many, GROUP);
 
-        assertThat(code(publish(unflagged))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
-        assertThat(code(publish(batch(1, 1, GROUP, "")))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
-        assertThat(code(publish(batch(1, 1, "g".repeat(64))))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
-        assertThat(code(publish(batch(1, 1, many)))).isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
+        assertThat(errorCodeOf(publish(unflagged))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(errorCodeOf(publish(batch(1, 1, GROUP, "")))).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(errorCodeOf(publish(batch(1, 1, "g".repeat(64))))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
+        assertThat(errorCodeOf(publish(batch(1, 1, many)))).isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
         assertThat(leader.raft.entries()).hasSize(2);
     }
 
@@ -178,7 +181,7 @@ final class MessageGroupBatchesTest {
                 sendRequest(textMessage("steps", propertiesWithId("id").setMessageGroup(group), "step")));
     }
 
-    private static ErrorCode code(Outcome<Long> result) {
+    private static ErrorCode errorCodeOf(Outcome<Long> result) {
         return result.error().orElseThrow().code();
     }
 }

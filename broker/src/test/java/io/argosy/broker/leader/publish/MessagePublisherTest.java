@@ -273,7 +273,7 @@ class MessagePublisherTest {
 
     @Test
     void fullTopicRejectsSendsWhileOthersAccept() {
-        leader.gate = LeaderFixture.gateRejecting("orders", "group billing is slow");
+        leader.gate = LeaderFixture.rejectingWriteGate("orders", "group billing is slow");
 
         SendMessageResponse rejected = send(message("orders").build());
         SendMessageResponse taken = send(message("others").build());

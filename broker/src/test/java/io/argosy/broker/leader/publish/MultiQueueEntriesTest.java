@@ -117,11 +117,12 @@ class MultiQueueEntriesTest {
 
         assertThat(publishCommandKinds()).containsExactly(Kind.PUBLISH_MULTI, Kind.PUBLISH_MULTI);
         assertThat(bodies(7)).containsExactly("7a1", "7b1", "7a2", "7b2");
-        assertThat(leader.compact.stored().messages()).isEqualTo(4 * QUEUES);
+        assertThat(leader.compactBatchApplier.storedMessageCounters().messages())
+                .isEqualTo(4 * QUEUES);
     }
 
     @Test
-    void multiQueueRequestCountsAsASendWhenThrottlingDelayedDelivery() {
+    void multiQueueRequestIsCountedAsProducerActivity() {
         PublishTopicResolver door = LeaderFixture.topicResolver(
                 leader.proposer, leader.topics, leader.autoCreate, leader.gate, leader.clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
@@ -189,7 +190,7 @@ class MultiQueueEntriesTest {
         assertThat(publish(batchPerQueue(1))).containsOnly("TOO_MANY_REQUESTS");
 
         leader.raft.acceptAllProposals();
-        leader.gate = LeaderFixture.gateRejecting("orders", "full");
+        leader.gate = LeaderFixture.rejectingWriteGate("orders", "full");
         assertThat(publish(batchPerQueue(1))).containsOnly("TOO_MANY_REQUESTS");
         assertThat(publishCommandKinds()).isEmpty();
     }
@@ -211,7 +212,7 @@ class MultiQueueEntriesTest {
     }
 
     @Test
-    void retriesAreDeduplicatedAfterARestartInEitherKindOfEntry() throws IOException {
+    void retriesOfSingleAndMultiQueueEntriesAreDeduplicatedAfterARestart() throws IOException {
         publish(batchPerQueue(1));
         publish(List.of(batch(1, 5, 2, "5a2", "5b2")));
         leader.store.flush();
@@ -246,7 +247,7 @@ class MultiQueueEntriesTest {
     @Test
     void logAndStateWrittenAtFeatureLevel14AreReadable() throws IOException {
         if (!Files.exists(GOLDEN_DATA_PATH) && "write".equals(System.getProperty("argosy.golden"))) {
-            writeGolden();
+            writeGoldenRows();
         }
         StateStore store = new InMemoryStateStore();
         List<LogEntry> log = new ArrayList<>();
@@ -271,7 +272,7 @@ class MultiQueueEntriesTest {
     }
 
     /** Every kind of journal record, an index row with two runs, and both kinds of producer rows. */
-    private void writeGolden() throws IOException {
+    private void writeGoldenRows() throws IOException {
         publish(batchPerQueue(1));
         publish(batchPerQueue(2));
         publish(List.of(batch(1, 5, 3, "alone")));

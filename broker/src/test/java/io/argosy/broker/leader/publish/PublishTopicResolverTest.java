@@ -36,10 +36,10 @@ final class PublishTopicResolverTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @Test
-    void consumerGroupOfADeadBrokerGroupStartsAtTheFirstMessageOfTheRecreatedTopic() {
+    void consumersStartAtOffsetZeroOfATopicRecreatedAfterABrokerGroupFailure() {
         int topicId = autoCreateTopic(true);
 
-        assertThat(leader.groupTable.ackModeTopicIds("late")).containsExactly(topicId);
+        assertThat(leader.groupTable.topicIdsWithPerMessageAcks("late")).containsExactly(topicId);
         assertThat(leader.groupTable.firstUnreadOffsets(topicId))
                 .hasSize(leader.autoCreate.queueCount())
                 .allMatch(unread -> unread.offset() == 0);

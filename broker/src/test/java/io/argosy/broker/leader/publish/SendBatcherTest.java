@@ -97,7 +97,7 @@ final class SendBatcherTest {
     }
 
     @Test
-    void remotingFramesShareAnEntryWhileTheirSenderIsTheSameAndKeepTheirOrder() {
+    void consecutiveRemotingSendsOfOneSenderShareALogEntry() {
         List<Response> responses =
                 List.of(remotingSend(1, "a"), remotingSend(1, "b"), remotingSend(1, "c"), remotingSend(2, "c"));
 
@@ -108,7 +108,7 @@ final class SendBatcherTest {
     }
 
     @Test
-    void halfAndDelayedMessagesAreBatchedSeparatelyWithOwnHandles() {
+    void halfAndDelayedMessagesAreBatchedSeparatelyAndGetUniqueHandles() {
         List<Response> halves = new ArrayList<>();
         List<Response> delayed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -125,7 +125,7 @@ final class SendBatcherTest {
         results(halves).forEach(result -> names.add(result.getTransactionId()));
         results(delayed).forEach(result -> names.add(result.getRecallHandle()));
         assertThat(names)
-                .extracting(name -> RecallHandle.decode(name).orElseThrow().ticket())
+                .extracting(name -> RecallHandle.decode(name).orElseThrow().delayedMessageTicket())
                 .hasSize(7)
                 .doesNotHaveDuplicates();
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(7);

@@ -25,7 +25,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void inFlightCreationsUseQuotaAndRejectionsUseTheCachedListing() {
+    void inFlightCreationsCountTowardTheQuotaWithoutRelistingResources() {
         assertThat(reserve("a", 0)).isTrue();
         assertThat(reserve("b", 1)).isTrue();
 
@@ -46,7 +46,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void releaseFreesQuotaImmediatelyForExistingAndReservedNames() {
+    void releasingAResourceOrReservationFreesQuotaImmediately() {
         existingNames.add("listed");
         assertThat(reserve("reserved", 0)).isTrue();
 
@@ -60,7 +60,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void reservationExpiresUnlessItsNameIsStillInUse() {
+    void quotaReservationExpiresUnlessRenewed() {
         assertThat(reserve("failed", 0)).isTrue();
         assertThat(reserve("in use", 0)).isTrue();
         assertThat(reserve("in use", 1)).isTrue();
@@ -70,7 +70,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void resourceGrowthIsChargedOnceBeforeAndAfterItAppearsInTheListing() {
+    void resourceGrowthIsNotChargedTwiceAfterARecount() {
         long later = CreationQuotaCounter.RECOUNT_NANOS;
 
         assertThat(counter.reserve("a", 2, 4, 10, () -> Map.of("a", 2L), 0)).isTrue();

@@ -42,7 +42,7 @@ class QuotaThrottlingTest {
                     () -> events.add(user + " slowed by " + quota.label()),
                     () -> events.add(user + " refused by " + quota.label())),
             timers::nanoTime);
-    private final Map<String, LeaderOnlyRpcMethod> calls = RpcQuotaThrottler.of(
+    private final Map<String, LeaderOnlyRpcMethod> calls = RpcQuotaThrottler.wrapWithQuotaChecks(
             Map.of(
                     "SendMessage",
                     new LeaderOnlyRpcMethod(
@@ -171,7 +171,7 @@ class QuotaThrottlingTest {
     }
 
     @Test
-    void requestThatCannotBeQueuedIsRejectedWithItsQuotaAndOthersAreUnaffected() {
+    void fullThrottleQueueRejectsOnlyTheUserOverQuota() {
         List<Response> responses = new ArrayList<>();
         for (int i = 0; i < 72; i++) {
             responses.add(call("SendMessage", "shop"));
@@ -236,8 +236,9 @@ class QuotaThrottlingTest {
     }
 
     @Test
-    void waitingRequestsOfAUserAreBoundedButOneBatchMayAlwaysWait() {
-        UserQuota shop = quotas.of(() -> new AuthenticationResult("shop", "")).orElseThrow();
+    void throttledBytesPerUserAreLimitedExceptForASingleOversizedBatch() {
+        UserQuota shop =
+                quotas.quotaOf(() -> new AuthenticationResult("shop", "")).orElseThrow();
 
         assertThat(shop.tryReserveThrottledBytes(150, 100)).isTrue();
         assertThat(shop.tryReserveThrottledBytes(1, 100)).isFalse();

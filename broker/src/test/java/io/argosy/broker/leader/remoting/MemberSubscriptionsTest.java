@@ -96,7 +96,7 @@ final class MemberSubscriptionsTest {
         return request;
     }
 
-    private LeaderFixture.Response watch(WatchMembersRequest.Builder request) {
+    private LeaderFixture.Response watchMembers(WatchMembersRequest.Builder request) {
         return call(
                 request.getMember(),
                 WatchMembersRequest.parser(),
@@ -117,7 +117,7 @@ final class MemberSubscriptionsTest {
         return String.join(" ", memberList(member).getMembersList());
     }
 
-    private List<String> conflicts() {
+    private List<String> subscriptionConflicts() {
         return groups.conflicts("g").stream()
                 .map(conflict -> (conflict.getKind() + " " + conflict.getTopic()).strip())
                 .toList();
@@ -137,32 +137,32 @@ final class MemberSubscriptionsTest {
             delimiter = ';',
             quoteCharacter = '"',
             value = {"t:TAGS = 'y'; xy", "t:y || z; xyz", "t:*; wxyz", "u:*; x", "t:= invalid; x"})
-    void sqlFilterAlsoSelectsTheMessagesOfMembersThatShareTheQueues(String other, String tags) {
-        watch(watchRequest("a", "t:TAGS = 'x'"));
-        watch(watchRequest("b", other));
+    void sqlFilterIsCombinedWithTheFiltersOfMembersSharingTheQueues(String other, String tags) {
+        watchMembers(watchRequest("a", "t:TAGS = 'x'"));
+        watchMembers(watchRequest("b", other));
 
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo(tags);
     }
 
     @Test
-    void longFilterAppliesToOtherMembersFromItsFirstPullUntilItsMemberChangesIt() {
+    void longFilterExpressionIsSharedWithTheGroupFromFirstPullUntilReplaced() {
         String longFilter = "TAGS = 'y'" + " OR TAGS = 'unused'".repeat(20);
-        watch(watchRequest("a", "t:TAGS = 'x'"));
-        watch(watchRequest("b", "t:" + longFilter));
+        watchMembers(watchRequest("a", "t:TAGS = 'x'"));
+        watchMembers(watchRequest("b", "t:" + longFilter));
 
         assertThat(pulledTags("b", MessageFilter.ofSql(longFilter))).isEqualTo("xy");
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("xy");
 
-        watch(watchRequest("b", "t:TAGS = 'x'"));
+        watchMembers(watchRequest("b", "t:TAGS = 'x'"));
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
     }
 
     @Test
     void filtersOfBroadcastAndPullConsumersAreNotCombined() {
-        watch(watchRequest("a", "t:TAGS = 'x'"));
-        watch(watchRequest("b", "t:TAGS = 'y'")
+        watchMembers(watchRequest("a", "t:TAGS = 'x'"));
+        watchMembers(watchRequest("b", "t:TAGS = 'y'")
                 .setMode(ConsumerMode.newBuilder().setBroadcasting(true)));
-        watch(watchRequest("c", "t:TAGS = 'z'")
+        watchMembers(watchRequest("c", "t:TAGS = 'z'")
                 .setMode(ConsumerMode.newBuilder().setPulling(true)));
 
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
@@ -189,21 +189,21 @@ final class MemberSubscriptionsTest {
             })
     void membersShareQueuesOnlyIfTheirFiltersOverlap(String ofA, String ofB, String peers, String conflict)
             throws Exception {
-        watch(watchRequest("a", ofA));
-        watch(watchRequest("b", ofB));
+        watchMembers(watchRequest("a", ofA));
+        watchMembers(watchRequest("b", ofB));
 
         assertThat(memberIdsSeenBy("a")).isEqualTo(peers);
-        assertThat(conflicts()).isEqualTo(conflict == null ? List.of() : List.of(conflict));
+        assertThat(subscriptionConflicts()).isEqualTo(conflict == null ? List.of() : List.of(conflict));
     }
 
     @Test
     void memberOverlappingTwoSubscriptionSetsMergesThem() throws Exception {
-        watch(watchRequest("a", "t:x"));
-        watch(watchRequest("b", "t:y"));
-        LeaderFixture.Response waiting = watch(watchRequest("a", "t:x").addKnown("a"));
+        watchMembers(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("b", "t:y"));
+        LeaderFixture.Response waiting = watchMembers(watchRequest("a", "t:x").addKnown("a"));
         assertThat(waiting.completed).isFalse();
 
-        watch(watchRequest("c", "t:*"));
+        watchMembers(watchRequest("c", "t:*"));
 
         assertThat(waiting.completed).isTrue();
         assertThat(memberIdsSeenBy("a")).isEqualTo("a b c");
@@ -212,31 +212,31 @@ final class MemberSubscriptionsTest {
     @Test
     void subscriptionsAboveTheCountLimitAreMergedIntoOneSet() throws Exception {
         for (int i = 0; i <= GroupMembership.SUBSCRIPTIONS_MAX; i++) {
-            watch(watchRequest("m" + i, "t:tag" + i));
+            watchMembers(watchRequest("m" + i, "t:tag" + i));
         }
 
         assertThat(memberList("m0").getMembersCount()).isEqualTo(GroupMembership.SUBSCRIPTIONS_MAX + 1);
-        assertThat(conflicts()).containsExactly("DIFFERENT_FILTERS t");
+        assertThat(subscriptionConflicts()).containsExactly("DIFFERENT_FILTERS t");
     }
 
     @Test
     void broadcastingMemberTakesNoQueuesFromOthers() throws Exception {
         ConsumerMode broadcasting =
                 ConsumerMode.newBuilder().setBroadcasting(true).build();
-        assertThat(watch(watchRequest("b", "t:x").setMode(broadcasting)).completed)
+        assertThat(watchMembers(watchRequest("b", "t:x").setMode(broadcasting)).completed)
                 .isTrue();
-        watch(watchRequest("a", "t:*"));
+        watchMembers(watchRequest("a", "t:*"));
 
         assertThat(memberIdsSeenBy("a")).isEqualTo("a");
-        assertThat(conflicts()).isEmpty();
+        assertThat(subscriptionConflicts()).isEmpty();
     }
 
     @Test
     void unknownCallerGetsNoMemberListIfSubscriptionsAreDisjoint() throws Exception {
-        watch(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("a", "t:x"));
         assertThat(memberIdsSeenBy("unknown")).isEqualTo("a");
 
-        watch(watchRequest("b", "t:y"));
+        watchMembers(watchRequest("b", "t:y"));
 
         assertThat(memberList("unknown").getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
     }
@@ -246,41 +246,41 @@ final class MemberSubscriptionsTest {
         leadership.becomeLeader(2, 1);
 
         LeaderFixture.Response first =
-                watch(watchRequest("a1", "t:x").addKnown("a1").addKnown("a2"));
-        LeaderFixture.Response second = watch(watchRequest("b", "t:y").addKnown("b"));
+                watchMembers(watchRequest("a1", "t:x").addKnown("a1").addKnown("a2"));
+        LeaderFixture.Response second = watchMembers(watchRequest("b", "t:y").addKnown("b"));
 
         assertThat(first.completed).isFalse();
         assertThat(second.completed).isFalse();
     }
 
     @Test
-    void changedSubscriptionEndsTheWaitingCallOfItsConnection() {
-        watch(watchRequest("a", "t:x"));
-        LeaderFixture.Response waiting = watch(watchRequest("a", "t:x").addKnown("a"));
+    void subscriptionChangeCompletesThePendingMembershipLongPoll() {
+        watchMembers(watchRequest("a", "t:x"));
+        LeaderFixture.Response waiting = watchMembers(watchRequest("a", "t:x").addKnown("a"));
 
-        watch(WatchMembersRequest.newBuilder().setGroup(GROUP).setChangedConnection("a"));
+        watchMembers(WatchMembersRequest.newBuilder().setGroup(GROUP).setChangedConnection("a"));
 
         assertThat(waiting.completed).isTrue();
     }
 
     @Test
     void duplicateIdIsAConflictOnlyWithTwoConnectionsToTheSameReplica() {
-        watch(watchRequest("a", "t:*"));
-        watch(watchRequest("a", "t:*")
+        watchMembers(watchRequest("a", "t:*"));
+        watchMembers(watchRequest("a", "t:*")
                 .setConnection("second replica")
                 .setReplicaId(2)
                 .setAddress("a:2"));
-        assertThat(conflicts()).isEmpty();
+        assertThat(subscriptionConflicts()).isEmpty();
 
-        watch(watchRequest("a", "t:*").setConnection("second process").setAddress("b:1"));
+        watchMembers(watchRequest("a", "t:*").setConnection("second process").setAddress("b:1"));
 
-        assertThat(conflicts()).containsExactly("SAME_CLIENT_ID");
+        assertThat(subscriptionConflicts()).containsExactly("SAME_CLIENT_ID");
     }
 
     @Test
-    void slowestSubscriptionCapsTheStoredOffsetAndEachResumesAtItsOwnOffset() {
-        watch(watchRequest("a", "t:x"));
-        watch(watchRequest("b", "t:y"));
+    void groupOffsetIsTheMinimumOfThePerSubscriptionOffsets() {
+        watchMembers(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("b", "t:y"));
 
         assertThat(groups.commit(context("b"), QUEUE, 10)).isEqualTo(10);
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
@@ -292,13 +292,13 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void commitBelowAResetOffsetIsClampedOnlyForMembersThatMayHaveMissedTheReset() {
+    void staleMemberCommitRightAfterAnOffsetResetIsClampedToTheResetOffset() {
         groups.onOffsetReset(QUEUE, 500);
-        watch(watchRequest("a", "t:x").addKnown("a"));
+        watchMembers(watchRequest("a", "t:x").addKnown("a"));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
 
         groups.onOffsetReset(QUEUE, 500);
-        timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(ONE_MILLI));
+        timers.advance(RemotingGroupRegistry.OFFSET_RESET_PROPAGATION_TIME.minus(ONE_MILLI));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
         assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
         assertThat(groups.commit(context("tool"), QUEUE, 100)).isEqualTo(100);
@@ -309,12 +309,12 @@ final class MemberSubscriptionsTest {
 
     @Test
     void departedSubscriptionCapsTheCommittedOffsetUntilItExpires() {
-        watch(watchRequest("a", "t:x").addKnown("a"));
-        watch(watchRequest("b", "t:y"));
+        watchMembers(watchRequest("a", "t:x").addKnown("a"));
+        watchMembers(watchRequest("b", "t:y"));
         groups.commit(context("b"), QUEUE, 10);
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
-        assertThat(conflicts()).isEmpty();
+        assertThat(subscriptionConflicts()).isEmpty();
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
 
         timers.advance(RemotingGroupRegistry.COMMIT_RETENTION);
@@ -323,14 +323,14 @@ final class MemberSubscriptionsTest {
 
     @Test
     void eachSubscriptionResumesAtItsOwnOffsetAfterAllMembersRestart() {
-        watch(watchRequest("old", "t:x"));
-        watch(watchRequest("new", "t:y"));
+        watchMembers(watchRequest("old", "t:x"));
+        watchMembers(watchRequest("new", "t:y"));
         groups.commit(context("old"), QUEUE, 10);
         groups.commit(context("new"), QUEUE, 100);
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
         assertThat(groups.names()).isEmpty();
-        watch(watchRequest("restarted", "t:y"));
+        watchMembers(watchRequest("restarted", "t:y"));
 
         assertThat(groups.resumeOffset(context("restarted"), QUEUE)).hasValue(100);
         groups.discardCommits("g", topicId -> topicId == QUEUE.topicId());
@@ -339,31 +339,31 @@ final class MemberSubscriptionsTest {
 
     @ParameterizedTest
     @CsvSource({"128, a", "129, a b"})
-    void subscriptionAboveTheSizeLimitIsNotCompared(int topicsWithOneTag, String peers) throws Exception {
-        watch(watchRequest(
+    void oversizedSubscriptionIsExcludedFromOverlapDetection(int topicsWithOneTag, String peers) throws Exception {
+        watchMembers(watchRequest(
                 "a",
                 IntStream.range(0, topicsWithOneTag)
                         .mapToObj(i -> "t" + i + ":x")
                         .collect(joining(","))));
-        watch(watchRequest("b", "u:*"));
+        watchMembers(watchRequest("b", "u:*"));
 
         assertThat(memberIdsSeenBy("a")).isEqualTo(peers);
     }
 
     @Test
     void repeatedMemberPollDoesNotRecomputeSubscriptionSets() {
-        watch(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("a", "t:x"));
         GroupMembership before = groups.membership("g");
 
-        watch(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("a", "t:x"));
 
         assertThat(groups.membership("g")).isSameAs(before);
     }
 
     @Test
     void membersOfOneSubscriptionSetDoNotCapEachOthersOffsets() {
-        watch(watchRequest("a", "t:x"));
-        watch(watchRequest("b", "t:x"));
+        watchMembers(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("b", "t:x"));
 
         groups.commit(context("a"), QUEUE, 10);
 
@@ -372,8 +372,8 @@ final class MemberSubscriptionsTest {
 
     @Test
     void retryMessageIsDeliveredToMembersWithAMatchingSubscription() {
-        watch(watchRequest("a", "t:x"));
-        watch(watchRequest("b", "t:y,u:*"));
+        watchMembers(watchRequest("a", "t:x"));
+        watchMembers(watchRequest("b", "t:y,u:*"));
 
         assertThat(groups.isRetryForOtherMembers(context("a"), "g", retryMessage("t", "x")))
                 .isFalse();
@@ -404,9 +404,9 @@ final class MemberSubscriptionsTest {
     @Test
     void queueLocksAreIndependentPerSubscriptionSet() throws Exception {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(3)));
-        watch(watchRequest("a1", "t:x"));
-        watch(watchRequest("a2", "t:x"));
-        watch(watchRequest("b", "t:y"));
+        watchMembers(watchRequest("a1", "t:x"));
+        watchMembers(watchRequest("a2", "t:x"));
+        watchMembers(watchRequest("b", "t:y"));
 
         assertThat(tryLockQueue("a1")).isTrue();
         assertThat(tryLockQueue("b")).isTrue();

@@ -59,7 +59,7 @@ class RemotingDeadLetterWriterTest {
 
     @Test
     void fullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
-        assertThat(writeDeadLetter(LeaderFixture.gateRejecting(DLQ_TOPIC, "the topic is full"))
+        assertThat(writeDeadLetter(LeaderFixture.rejectingWriteGate(DLQ_TOPIC, "the topic is full"))
                         .getMessage())
                 .contains("the topic is full");
         int topicId = leader.topics.topic(DLQ_TOPIC).orElseThrow().topicId();

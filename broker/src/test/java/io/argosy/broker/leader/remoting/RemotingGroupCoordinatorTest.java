@@ -46,7 +46,7 @@ final class RemotingGroupCoordinatorTest {
     private AuthenticationResult caller = AuthenticationResult.NONE;
 
     @BeforeEach
-    void leadPastGracePeriod() {
+    void becomeLeaderAndSkipGracePeriod() {
         leadership.becomeLeader(1, 1);
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(ONE_MILLI));
     }
@@ -64,7 +64,7 @@ final class RemotingGroupCoordinatorTest {
         return response;
     }
 
-    private LeaderFixture.Response watch(String member, String... known) {
+    private LeaderFixture.Response watchMembers(String member, String... known) {
         var request = WatchMembersRequest.newBuilder()
                 .setGroup(resource("g"))
                 .setMember(member)
@@ -83,11 +83,11 @@ final class RemotingGroupCoordinatorTest {
 
     @Test
     void allMembersAreNotifiedOfANewMember() throws Exception {
-        assertThat(memberIds(watch("a"))).containsExactly("a");
-        LeaderFixture.Response waiting = watch("a", "a");
+        assertThat(memberIds(watchMembers("a"))).containsExactly("a");
+        LeaderFixture.Response waiting = watchMembers("a", "a");
         assertThat(waiting.completed).isFalse();
 
-        assertThat(memberIds(watch("b"))).containsExactly("a", "b");
+        assertThat(memberIds(watchMembers("b"))).containsExactly("a", "b");
 
         assertThat(memberIds(waiting)).containsExactly("a", "b");
         assertThat(coordinator.isConsuming("g", "t")).isTrue();
@@ -95,28 +95,28 @@ final class RemotingGroupCoordinatorTest {
 
     @Test
     void eachMemberIsNotifiedOnceOfAnOffsetReset() throws Exception {
-        watch("a");
-        watch("b");
-        LeaderFixture.Response waiting = watch("a", "a", "b");
+        watchMembers("a");
+        watchMembers("b");
+        LeaderFixture.Response waiting = watchMembers("a", "a", "b");
 
         coordinator.notifyOffsetReset("g", "t", Map.of(0, 7L));
         timers.advance(ONE_MILLI);
 
         SoughtPlaces moved =
                 SoughtPlaces.newBuilder().setTopic("t").putOffsets(0, 7).build();
-        for (LeaderFixture.Response told : List.of(waiting, watch("b", "a", "b"))) {
+        for (LeaderFixture.Response told : List.of(waiting, watchMembers("b", "a", "b"))) {
             assertThat(WatchMembersResponse.parseFrom(told.bytes().get(0)).getSoughtList())
                     .containsExactly(moved);
         }
-        assertThat(watch("a", "a", "b").completed).isFalse();
-        assertThat(watch("b", "a", "b").completed).isFalse();
+        assertThat(watchMembers("a", "a", "b").completed).isFalse();
+        assertThat(watchMembers("b", "a", "b").completed).isFalse();
     }
 
     @Test
     void memberThatStopsPollingIsRemoved() throws Exception {
-        memberIds(watch("a"));
-        memberIds(watch("b"));
-        LeaderFixture.Response waiting = watch("a", "a", "b");
+        memberIds(watchMembers("a"));
+        memberIds(watchMembers("b"));
+        LeaderFixture.Response waiting = watchMembers("a", "a", "b");
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
 
@@ -128,7 +128,7 @@ final class RemotingGroupCoordinatorTest {
     void newLeaderKeepsPreviousMembersDuringAGracePeriod() throws Exception {
         leadership.becomeLeader(2, 1);
 
-        LeaderFixture.Response first = watch("a", "a", "b");
+        LeaderFixture.Response first = watchMembers("a", "a", "b");
         assertThat(first.completed).isFalse();
 
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(ONE_MILLI));
@@ -205,7 +205,7 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void userIsLimitedToAboutHalfOfTheLongPollSlots() throws Exception {
+    void oneUserCannotExhaustTheLongPollSlots() throws Exception {
         caller = new AuthenticationResult("greedy", "");
         int accepted = 0;
         while (accepted < LONG_POLLS_MAX && isWatchAccepted("g", "a", 20_000)) {
@@ -218,7 +218,7 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void userIsLimitedToAboutHalfOfTheMembersAndKeepsItsExistingOnes() throws Exception {
+    void userAtTheMemberQuotaKeepsExistingMembersButCannotAddMore() throws Exception {
         String longId = "m".repeat(512 * 999); // It counts as 1,000 members.
         caller = new AuthenticationResult("greedy", "");
         int accepted = 0;
@@ -239,7 +239,7 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void oneUserGetsAboutHalfOfTheLocksAndCanRenewThem() throws Exception {
+    void userAtTheQueueLockQuotaCanRenewAndLeavesRoomForOthers() throws Exception {
         leader.commit(new CreateTopic(1, "wide", 256, Duration.ofDays(3)));
         String longId = "m".repeat(256 * 999); // Each of its locks counts as 1,000.
         caller = new AuthenticationResult("greedy", "");

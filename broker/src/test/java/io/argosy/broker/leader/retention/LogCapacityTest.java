@@ -26,13 +26,14 @@ class LogCapacityTest {
     }
 
     @Test
-    void overflowSpaceIsHalfOfTheUnclaimedDiskUpToTheLimitOfTheLog() {
+    void overflowSpaceIsHalfOfTheSpareDiskCappedAtTheLogSizeLimit() {
         LogCapacity disk = (logBytes, spareBytes) -> 1000;
 
-        assertThat(new LogSizeLimit(0, disk).overflowBytes(0, 0)).isEqualTo(500);
-        assertThat(new LogSizeLimit(100, disk).overflowBytes(0, 0)).isEqualTo(100);
-        assertThat(new LogSizeLimit(400, disk).overflowBytes(0, 0)).isEqualTo(200);
-        assertThat(new LogSizeLimit(Long.MAX_VALUE, disk).overflowBytes(0, 0)).isZero();
+        assertThat(new LogSizeLimit(0, disk).spareBytesBeyondReserves(0, 0)).isEqualTo(500);
+        assertThat(new LogSizeLimit(100, disk).spareBytesBeyondReserves(0, 0)).isEqualTo(100);
+        assertThat(new LogSizeLimit(400, disk).spareBytesBeyondReserves(0, 0)).isEqualTo(200);
+        assertThat(new LogSizeLimit(Long.MAX_VALUE, disk).spareBytesBeyondReserves(0, 0))
+                .isZero();
     }
 
     @Test

@@ -70,7 +70,7 @@ class LogRetentionTest {
                 leader.proposer,
                 leader.reserveAllocator(capacity, expiredGroups::contains),
                 (deleted, full, then) -> then.run(),
-                leader.copier(),
+                leader.preTrimCopier(),
                 RetentionConfig.of(capacity, 10 * MESSAGE_BYTES),
                 leader.clock);
     }
@@ -146,12 +146,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void fastProducerIsNotRejectedAlthoughNoTimerFires() {
+    void logGrowthTriggersTrimsBeforeAFastProducerIsRejected() {
         createTopic("orders", Duration.ofHours(2));
         long logBytesMax = 400 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
         AtomicBoolean due = new AtomicBoolean();
-        leader.machine.onApplied(entries -> due.compareAndSet(false, retention.isCheckDueAfter(entries)));
+        leader.machine.onApplied(entries -> due.compareAndSet(false, retention.isCheckDueAfterApplying(entries)));
         int checks = 0;
 
         for (int sent = 0; sent < 2000; sent++) {
@@ -173,12 +173,12 @@ class LogRetentionTest {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(400 * MESSAGE_BYTES);
         retention.check();
-        leader.machine.onApplied(retention::isCheckDueAfter);
+        leader.machine.onApplied(retention::isCheckDueAfterApplying);
 
         publish(250);
-        assertThat(retention.gate().bytesLeftDuringTrim()).isEmpty();
+        assertThat(retention.gate().freeBytesWhileTrimIsDue()).isEmpty();
         publish(50);
-        assertThat(retention.gate().bytesLeftDuringTrim()).isPresent();
+        assertThat(retention.gate().freeBytesWhileTrimIsDue()).isPresent();
         assertThat(retention.gate().rejectionReason()).isEmpty();
         publish(60);
         assertThat(retention.gate().rejectionReason()).isPresent();
@@ -263,7 +263,7 @@ class LogRetentionTest {
         ByteBuffer sealed = builder.seal(new HeaderFields(0, 0, 0, now, 1, 1)).toByteBuffer();
         byte[] bytes = new byte[sealed.remaining()];
         sealed.get(bytes);
-        CompactBatch.stampHeader(bytes, 0, now, 1);
+        CompactBatch.writeTimestampAndTopicId(bytes, 0, now, 1);
         return PendingMessage.ticket(
                 leader.commit(new StorePendingBatch(now, "", "orders", CompactBatch.of(ByteBuffer.wrap(bytes)))), 0);
     }
@@ -277,7 +277,7 @@ class LogRetentionTest {
         return all;
     }
 
-    private List<CopyPendingToStore> copyCommands() {
+    private List<CopyPendingToStore> loggedCopyPendingCommands() {
         return leader.raft.entries().stream()
                 .filter(entry -> entry.type() == EntryType.COMMAND)
                 .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.KEEP)
@@ -339,7 +339,7 @@ class LogRetentionTest {
 
         retention(1 << 30).check();
 
-        assertThat(copyCommands()).singleElement().satisfies(keep -> {
+        assertThat(loggedCopyPendingCommands()).singleElement().satisfies(keep -> {
             assertThat(keep.messages()).map(CopyPendingToStore.Message::ticket).containsExactly(little, little + 1);
             assertThat(keep.batches())
                     .map(CopyPendingToStore.Batch::logIndex)
@@ -353,7 +353,7 @@ class LogRetentionTest {
 
     /** Each single message has the name of the host. */
     @Test
-    void oneCopyCommandAddsBoundedDataToTheState() {
+    void pendingMessagesAreCopiedToTheStateStoreInBoundedBatches() {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         storePendingBatch(30, 16, "h".repeat(100_000));
@@ -361,9 +361,11 @@ class LogRetentionTest {
         storePendingBatch(400, 16, "h".repeat(100_000));
         advanceTime(Duration.ofHours(3));
 
-        leader.copier().copy(leader.raft.status().lastIndex(), List.of(), 1 << 20, upToIndex -> {});
+        leader.preTrimCopier().copy(leader.raft.status().lastIndex(), List.of(), 1 << 20, upToIndex -> {});
 
-        assertThat(copyCommands()).map(CopyPendingToStore::messageCount).containsExactly(30, 30, 3, 3, 3);
+        assertThat(loggedCopyPendingCommands())
+                .map(CopyPendingToStore::messageCount)
+                .containsExactly(30, 30, 3, 3, 3);
     }
 
     /** Else a log whose oldest file waits, and is larger than the room that is left, would be full for ever. */
@@ -377,7 +379,7 @@ class LogRetentionTest {
         retention(1 << 30).check();
 
         assertThat(leader.raft.entries())
-                .filteredOn(entry -> leader.machine.freesSpace(entry.payload()))
+                .filteredOn(entry -> leader.machine.isCommandRequiredForLogTrim(entry.payload()))
                 .extracting(entry -> entry.index() - last)
                 .containsExactly(1L, 2L);
         assertThat(leader.queues.trimIndex()).isEqualTo(last);
@@ -403,7 +405,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void shortRetentionHidesMessagesDuringAStuckTrimWithoutFillingTheLog() {
+    void messagesExpireDuringABlockedTrimWithoutRepeatedLogEntries() {
         createTopic("orders", Duration.ofHours(2));
         createTopic("archive", Duration.ofDays(2));
         long first = PendingMessage.logIndexOf(storeHalfMessages(1).get(0));
@@ -440,7 +442,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void logFollowsTheLongestRetentionAndShorterOnesHideMessages() {
+    void shortRetentionTopicExpiresMessagesWithoutTrimmingTheSharedLog() {
         createTopic("orders", Duration.ofHours(2));
         createTopic("archive", Duration.ofDays(2));
         LogRetention retention = retention(1 << 30);
@@ -722,7 +724,7 @@ class LogRetentionTest {
 
     /** An offset reset, a new consumer group or a change to {@code refuse} leaves such a backlog. */
     @Test
-    void backlogFarAboveItsFairShareSurvivesTrimsIfTheDiskHasSpace() {
+    void oversizedBacklogSurvivesTrimsIfTheDiskHasSpace() {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));

@@ -125,7 +125,7 @@ final class PendingMessageBudgetTest {
     }
 
     @Test
-    void twoTopicsOrNamespacesAboveTheBudgetLeaveAShareForOthers() {
+    void twoOverBudgetTopicsOrNamespacesCannotStarveOtherTopics() {
         raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         for (int i = 0; i < 2 * 64; i++) {
             var unused = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
@@ -142,7 +142,7 @@ final class PendingMessageBudgetTest {
     }
 
     @Test
-    void messagesFromBeforeTheUpgradeCountForNoTopicAndTheTotalsSurviveARestart() {
+    void perTopicTotalsExcludePreUpgradeMessagesAndSurviveARestart() {
         raiseFeatureLevelTo(Feature.RESERVES);
         long old = storePending("reminders");
         assertThat(sendUntilRejected("reminders")).isEqualTo(63);
@@ -163,7 +163,7 @@ final class PendingMessageBudgetTest {
     }
 
     @Test
-    void onlyAPermanentDeletionOfATopicFreesItsShare() {
+    void onlyPermanentTopicDeletionFreesPendingMessageBudget() {
         raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         assertThat(sendUntilRejected("purged")).isEqualTo(48);
         assertThat(sendUntilRejected("restorable")).isEqualTo(12);

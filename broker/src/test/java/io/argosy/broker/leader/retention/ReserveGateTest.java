@@ -37,10 +37,10 @@ class ReserveGateTest {
     private final TopicBacklogs backlogs = new TopicBacklogs(leader.state, group -> false, () -> 0);
     private final LogSpaceGate logSpace =
             new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
-    private boolean leading = true;
+    private boolean isLeader = true;
     private ReservePool pool = new ReservePool(64L * MESSAGE_BYTES, NamespaceReserves.NONE);
     private final ReserveGate gate =
-            new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> leading);
+            new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> isLeader);
 
     @BeforeEach
     void start() {
@@ -54,7 +54,7 @@ class ReserveGateTest {
                 leader.nowMillis.get(),
                 name,
                 retentionSettings(Optional.empty(), Optional.empty())
-                        .withReserve(Optional.of(TopicReserve.unchecked(bytes)))));
+                        .withReserve(Optional.of(TopicReserve.withoutLimits(bytes)))));
     }
 
     private TopicView topic(String name) {
@@ -82,7 +82,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void stalledGroupImmediatelyBlocksSendsToOnlyItsTopicUntilItConsumes() {
+    void stalledConsumerGroupBlocksSendsOnlyToItsOwnTopic() {
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, RESERVE_BYTES);
         consumeUpTo("ledger", 0);
 
@@ -106,7 +106,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void unconsumedTopicRejectsSendsUntilItsFullReservedSpaceIsRaised() {
+    void fullTopicAcceptsSendsAgainAfterItsReservedSpaceIsRaised() {
         assertThat(send("ledger", 100)).isEqualTo(10);
         assertThat(sendRejectionReason("ledger").orElseThrow())
                 .contains("no consumer group has read", "start a consumer");
@@ -132,7 +132,7 @@ class ReserveGateTest {
         send("ledger", 9);
         setReserve("ledger", RESERVE_BYTES / 2);
 
-        for (int i = 0; i < ReserveGate.CHECKS_PER_SCAN; i++) {
+        for (int i = 0; i < ReserveGate.CHECKS_BETWEEN_FULL_TOPIC_SCANS; i++) {
             gate.recheckBlockedTopics();
         }
 
@@ -145,10 +145,10 @@ class ReserveGateTest {
         assertThat(gate.fullTopics())
                 .containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), RESERVE_BYTES));
 
-        leading = false;
+        isLeader = false;
         assertThat(gate.fullTopics()).isEmpty();
 
-        leading = true;
+        isLeader = true;
         leader.commit(new DeleteTopic(leader.nowMillis.get(), "ledger"));
         assertThat(gate.fullTopics()).isEmpty();
     }
@@ -156,7 +156,7 @@ class ReserveGateTest {
     /** Lets the topic {@code blocker} block the trim of a log of the given size, and returns the rejecting topics. */
     private List<String> rejectingTopicsAtLogUsage(int percent, boolean anyReserve) {
         logSpace.onLogMeasured(percent, 100);
-        logSpace.onTrimPlanned(List.of(backlogs.of(topic("blocker"))), anyReserve, percent / 100.0);
+        logSpace.onTrimPlanned(List.of(backlogs.backlogOf(topic("blocker"))), anyReserve, percent / 100.0);
         return leader.topics.all().stream()
                 .map(TopicView::name)
                 .filter(name -> sendRejectionReason(name).isPresent())
@@ -164,7 +164,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void blockedTrimRejectsSendsToTheBlockingTopicThenUnreservedTopicsThenAll() {
+    void sendRejectionSpreadsToMoreTopicsAsAnUntrimmableLogFills() {
         ReservedTopics.create(leader, "blocker", REFUSE, 0);
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         consumeUpTo("blocker", 0);
@@ -186,7 +186,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void unreservedTopicRejectsSendsAtItsFairShareWithoutLossOrBlockingTrims() {
+    void topicWithoutReservedSpaceRejectsSendsAtItsFairShareOfDisk() {
         LogRetention retention =
                 leader.retention(640 * MESSAGE_BYTES, 10 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
         ReservedTopics.create(leader, "merger", REFUSE, 0);
@@ -227,7 +227,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void reservationLargerThanThePoolRejectsSendsAtItsReducedSize() {
+    void reservedSpaceOfATopicIsCappedAtThePoolSize() {
         assertThat(send("ledger", 1)).isOne();
         pool = new ReservePool(RESERVE_BYTES / 2, NamespaceReserves.NONE);
         gate.recheckBlockedTopics();

@@ -76,16 +76,16 @@ class ReservePoolTest {
         }
     }
 
-    private ReserveAllocation allocate() {
-        return allocate(POOL_BYTES);
+    private ReserveAllocation allocateReserves() {
+        return allocateReserves(POOL_BYTES);
     }
 
-    private ReserveAllocation allocate(long poolBytes) {
+    private ReserveAllocation allocateReserves(long poolBytes) {
         return new ReservePool(poolBytes, new NamespaceReserves(Namespaces.of(List.of("a", "b")), limitsByNamespace))
                 .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).savedBytes, 0);
     }
 
-    private static List<String> names(List<TopicBacklog> backlogs) {
+    private static List<String> topicNames(List<TopicBacklog> backlogs) {
         return backlogs.stream().map(backlog -> backlog.topic().name()).toList();
     }
 
@@ -115,15 +115,15 @@ class ReservePoolTest {
     }
 
     private List<String> describeTopicsAtRisk(double logUsed) {
-        return TopicAtRisk.find(allocate(), logUsed).stream()
-                .map(risk -> risk.topic().name() + (risk.isProtected() ? " protected " : " unprotected ")
+        return TopicAtRisk.find(allocateReserves(), logUsed).stream()
+                .map(risk -> risk.topic().name() + (risk.isBacklogProtectedFromTrim() ? " protected " : " unprotected ")
                         + risk.consequence() + " "
                         + risk.largestBacklog().topic().name())
                 .toList();
     }
 
     @Test
-    void topicIsAtRiskBeforeItLosesProtectionOnceTheLogIsHalfFull() {
+    void riskOfLosingUnreadMessagesIsReportedOnceTheLogIsHalfFull() {
         Topic payments = new Topic("payments", 799);
         new Topic("clicks", 6 * POOL_BYTES);
         new Topic("idle", 0);
@@ -152,15 +152,15 @@ class ReservePoolTest {
     @Test
     void onlyTopicsThatRejectSendsWhenFullMayExceedThePoolSize() {
         forRandomTopics(random -> {
-            ReserveAllocation allocation = allocate();
+            ReserveAllocation allocation = allocateReserves();
             long excess = 0;
             for (Topic topic : topics) {
-                if (topic.backlog().topic().rejectsWhenFull() && allocation.isProtected(topic.id)) {
+                if (topic.backlog().topic().rejectsWhenFull() && allocation.isBacklogProtectedFromTrim(topic.id)) {
                     excess += Math.max(
                             0, topic.unreadBytes - (topic.reserveBytes > 0 ? allocation.poolShareBytes(topic.id) : 0));
                 }
             }
-            long saved = allocation.planTrim(TRIM_INDEX).topicsToSave().stream()
+            long saved = allocation.planTrim(TRIM_INDEX).backlogsToSaveBeforeTrim().stream()
                     .mapToLong(TopicBacklog::unreadBytes)
                     .sum();
 
@@ -176,16 +176,16 @@ class ReservePoolTest {
             Topic topic = topics.get(random.nextInt(topics.size()));
             topic.whenFull = DELETE_OLDEST;
             topic.deleted = false;
-            long share = allocate().poolShareBytes(topic.id);
+            long share = allocateReserves().poolShareBytes(topic.id);
 
             for (long unread :
                     new long[] {0, random.nextInt((int) share + 1), share, share + 1, share + 1 + random.nextInt(500)
                     }) {
                 topic.unreadBytes = unread;
-                assertThat(allocate().isProtected(topic.id))
+                assertThat(allocateReserves().isBacklogProtectedFromTrim(topic.id))
                         .as("%d of %d", unread, share)
                         .isEqualTo(unread <= share);
-                assertThat(allocate().poolShareBytes(topic.id)).isEqualTo(share);
+                assertThat(allocateReserves().poolShareBytes(topic.id)).isEqualTo(share);
             }
         });
     }
@@ -193,13 +193,13 @@ class ReservePoolTest {
     @Test
     void trimKeepsUnreadMessagesOfProtectedAndRejectWhenFullTopics() {
         forRandomTopics(random -> {
-            ReserveAllocation allocation = allocate();
+            ReserveAllocation allocation = allocateReserves();
             TrimPlan plan = allocation.planTrim(TRIM_INDEX);
 
             for (Topic topic : topics) {
                 if (topic.unreadBytes > 0 && topic.oldestIndex <= TRIM_INDEX) {
-                    if (allocation.isProtected(topic.id)) {
-                        assertThat(names(plan.topicsToSave())).contains(topic.name);
+                    if (allocation.isBacklogProtectedFromTrim(topic.id)) {
+                        assertThat(topicNames(plan.backlogsToSaveBeforeTrim())).contains(topic.name);
                     }
                     if (topic.whenFull == REFUSE && !topic.deleted) {
                         assertThat(plan.keepsSavedMessages(topic.id)).isTrue();
@@ -219,24 +219,24 @@ class ReservePoolTest {
             Topic first = new Topic("b%first", random.nextInt((int) POOL_BYTES / 3));
             Topic second = new Topic("%DLQ%b%group", POOL_BYTES / 3 - first.unreadBytes);
 
-            assertThat(allocate().isProtected(first.id)).isTrue();
-            assertThat(allocate().isProtected(second.id)).isTrue();
+            assertThat(allocateReserves().isBacklogProtectedFromTrim(first.id)).isTrue();
+            assertThat(allocateReserves().isBacklogProtectedFromTrim(second.id)).isTrue();
         });
     }
 
     @Test
-    void growingBacklogEvictsNoSmallerOneInItsNamespaceAndNoneOnceItExceedsThePool() {
+    void growingBacklogNeverEvictsASmallerBacklogInTheSameNamespace() {
         forRandomTopics(random -> {
             String prefix = NAMESPACE_PREFIXES.get(random.nextInt(3));
-            ReserveAllocation calm = allocate();
+            ReserveAllocation calm = allocateReserves();
             Topic flood = new Topic(prefix + "flood", 0);
 
             for (flood.unreadBytes = 1; flood.unreadBytes < 8 * POOL_BYTES; flood.unreadBytes *= 2) {
-                ReserveAllocation flooded = allocate();
+                ReserveAllocation flooded = allocateReserves();
                 for (Topic topic : topics) {
                     boolean smaller = topic.name.startsWith(prefix + "t") && topic.unreadBytes <= flood.unreadBytes;
-                    if (calm.isProtected(topic.id) && (smaller || flood.unreadBytes > POOL_BYTES)) {
-                        assertThat(flooded.isProtected(topic.id))
+                    if (calm.isBacklogProtectedFromTrim(topic.id) && (smaller || flood.unreadBytes > POOL_BYTES)) {
+                        assertThat(flooded.isBacklogProtectedFromTrim(topic.id))
                                 .as("%s at %d", topic.name, flood.unreadBytes)
                                 .isTrue();
                     }
@@ -246,30 +246,32 @@ class ReservePoolTest {
     }
 
     @Test
-    void burstAfterTheTrimIndexEvictsNoSavedMessages() {
+    void backlogNewerThanTheTrimIndexDoesNotEvictOtherTopicsMessages() {
         Topic quiet = new Topic("quiet", 700);
         quiet.savedBytes = 700;
         Topic burst = new Topic("burst", 500);
         burst.oldestIndex = TRIM_INDEX + 1;
 
-        assertThat(allocate().isProtected(quiet.id)).isFalse();
-        assertThat(allocate().planTrim(TRIM_INDEX).keepsSavedMessages(quiet.id)).isTrue();
-        assertThat(names(allocate().planTrim(TRIM_INDEX + 1).topicsToSave())).containsExactly("burst");
+        assertThat(allocateReserves().isBacklogProtectedFromTrim(quiet.id)).isFalse();
+        assertThat(allocateReserves().planTrim(TRIM_INDEX).keepsSavedMessages(quiet.id))
+                .isTrue();
+        assertThat(topicNames(allocateReserves().planTrim(TRIM_INDEX + 1).backlogsToSaveBeforeTrim()))
+                .containsExactly("burst");
     }
 
     @Test
-    void poolShrinksOnlyWhenTheDiskBasedLimitFallsByAFifth() {
+    void poolSizeIgnoresSmallDropsInDiskCapacity() {
         Random random = new Random(1);
-        long pool = ReservePool.stablePoolBytesFor(100_000, 0);
+        long pool = ReservePool.poolBytesWithHysteresis(100_000, 0);
 
         for (int i = 0; i < 100; i++) {
-            pool = ReservePool.stablePoolBytesFor(80_000 + random.nextInt(20_000), pool);
+            pool = ReservePool.poolBytesWithHysteresis(80_000 + random.nextInt(20_000), pool);
             assertThat(pool).isEqualTo(10_000);
         }
 
-        assertThat(ReservePool.stablePoolBytesFor(40_000, pool)).isEqualTo(5_000);
-        assertThat(ReservePool.stablePoolBytesFor(200_000, pool)).isEqualTo(20_000);
-        assertThat(ReservePool.stablePoolBytesFor(1L << 40, pool)).isEqualTo(16L << 30);
+        assertThat(ReservePool.poolBytesWithHysteresis(40_000, pool)).isEqualTo(5_000);
+        assertThat(ReservePool.poolBytesWithHysteresis(200_000, pool)).isEqualTo(20_000);
+        assertThat(ReservePool.poolBytesWithHysteresis(1L << 40, pool)).isEqualTo(16L << 30);
     }
 
     @Test
@@ -278,8 +280,8 @@ class ReservePoolTest {
         payments.reserveBytes = 600;
         Topic other = new Topic("other", 100);
 
-        assertThat(allocate().poolShareBytes(other.id)).isEqualTo(400);
-        assertThat(allocate().poolShareBytes(payments.id)).isEqualTo(900);
+        assertThat(allocateReserves().poolShareBytes(other.id)).isEqualTo(400);
+        assertThat(allocateReserves().poolShareBytes(payments.id)).isEqualTo(900);
     }
 
     @Test
@@ -290,9 +292,9 @@ class ReservePoolTest {
         small.reserveBytes = 200;
         topics.forEach(topic -> topic.whenFull = REFUSE);
 
-        assertThat(allocate(400).poolShareBytes(large.id)).isEqualTo(300);
+        assertThat(allocateReserves(400).poolShareBytes(large.id)).isEqualTo(300);
         limitsByNamespace.put("a", 100L);
-        assertThat(allocate(400).poolShareBytes(small.id)).isEqualTo(25);
+        assertThat(allocateReserves(400).poolShareBytes(small.id)).isEqualTo(25);
     }
 
     @Test
@@ -302,36 +304,41 @@ class ReservePoolTest {
         ledger.reserveBytes = POOL_BYTES - 100;
         Topic quiet = new Topic("quiet", 100);
 
-        assertThat(names(allocate().planTrim(TRIM_INDEX).topicsToSave())).containsExactly("ledger", "quiet");
+        assertThat(topicNames(allocateReserves().planTrim(TRIM_INDEX).backlogsToSaveBeforeTrim()))
+                .containsExactly("ledger", "quiet");
 
         ledger.unreadBytes++;
-        assertThat(names(allocate().planTrim(TRIM_INDEX).blockers())).containsExactly("ledger");
-        assertThat(allocate().isProtected(quiet.id)).isTrue();
+        assertThat(topicNames(allocateReserves().planTrim(TRIM_INDEX).topicsBlockingTrim()))
+                .containsExactly("ledger");
+        assertThat(allocateReserves().isBacklogProtectedFromTrim(quiet.id)).isTrue();
     }
 
     @Test
-    void unconsumedUnreservedRejectWhenFullTopicIsSavedButNeverBlocksTrims() {
+    void topicWithoutConsumersOrReservedSpaceNeverBlocksTrims() {
         Topic ledger = new Topic("ledger", POOL_BYTES);
         ledger.whenFull = REFUSE;
         ledger.hasConsumerGroup = false;
-        assertThat(names(allocate().planTrim(TRIM_INDEX).topicsToSave())).containsExactly("ledger");
+        assertThat(topicNames(allocateReserves().planTrim(TRIM_INDEX).backlogsToSaveBeforeTrim()))
+                .containsExactly("ledger");
 
         ledger.unreadBytes = 3 * POOL_BYTES;
-        assertThat(allocate().planTrim(TRIM_INDEX).blockers()).isEmpty();
+        assertThat(allocateReserves().planTrim(TRIM_INDEX).topicsBlockingTrim()).isEmpty();
 
         ledger.reserveBytes = 1;
-        assertThat(names(allocate().planTrim(TRIM_INDEX).blockers())).containsExactly("ledger");
+        assertThat(topicNames(allocateReserves().planTrim(TRIM_INDEX).topicsBlockingTrim()))
+                .containsExactly("ledger");
     }
 
     @Test
-    void messagesOfUnknownSizeCountOnceTheyAreSaved() {
+    void backlogOfUnknownSizeIsChargedByTheBytesSavedFromRetention() {
         Topic old = new Topic("old", 0);
         old.sizeIsLowerBound = true;
         old.savedBytes = POOL_BYTES;
-        assertThat(allocate().isProtected(old.id)).isTrue();
+        assertThat(allocateReserves().isBacklogProtectedFromTrim(old.id)).isTrue();
 
         old.savedBytes++;
-        assertThat(allocate().planTrim(TRIM_INDEX).keepsSavedMessages(old.id)).isFalse();
+        assertThat(allocateReserves().planTrim(TRIM_INDEX).keepsSavedMessages(old.id))
+                .isFalse();
     }
 
     @Test
@@ -340,11 +347,11 @@ class ReservePoolTest {
         ledger.whenFull = REFUSE;
         Topic other = new Topic("other", 1);
 
-        TrimPlan plan = ReserveAllocation.withoutPool(List.of(ledger.backlog(), other.backlog()))
+        TrimPlan plan = ReserveAllocation.withoutReservePool(List.of(ledger.backlog(), other.backlog()))
                 .planTrim(TRIM_INDEX);
 
-        assertThat(plan.topicsToSave()).isEmpty();
-        assertThat(names(plan.blockers())).containsExactly("ledger");
+        assertThat(plan.backlogsToSaveBeforeTrim()).isEmpty();
+        assertThat(topicNames(plan.topicsBlockingTrim())).containsExactly("ledger");
     }
 
     @Test
@@ -353,15 +360,16 @@ class ReservePoolTest {
             var unused = new Topic(NAMESPACE_PREFIXES.get(i % 2) + "t" + i, 1000);
         }
 
-        ReserveAllocation allocation = allocate(5_000_000);
+        ReserveAllocation allocation = allocateReserves(5_000_000);
 
         assertThat(allocation.usedBytes()).isEqualTo(5_000_000);
         assertThat(topics)
-                .allMatch(topic -> allocation.isProtected(topic.id) == (allocation.poolShareBytes(topic.id) >= 1000));
+                .allMatch(topic -> allocation.isBacklogProtectedFromTrim(topic.id)
+                        == (allocation.poolShareBytes(topic.id) >= 1000));
     }
 
     @Test
-    void topicMayRetainItsReservationPlusFreeOverflowSpaceOrAtLeastItsFairShare() {
+    void topicBacklogLimitDependsOnReservedSpaceSpareDiskAndFairShare() {
         Topic own = new Topic("own", 700);
         Topic other = new Topic("other", 2100);
         own.whenFull = REFUSE;
@@ -371,9 +379,10 @@ class ReservePoolTest {
         TopicView topic = own.backlog().topic();
         ReservePool pool = new ReservePool(POOL_BYTES, NamespaceReserves.NONE);
 
-        assertThat(pool.savableBytes(topic, 0, backlogs, 8000)).isEqualTo(8000 - POOL_BYTES - 2000);
-        assertThat(pool.savableBytes(topic, 300, backlogs, 8000)).isEqualTo(300 + 8000 - POOL_BYTES - 2000);
-        assertThat(pool.savableBytes(topic, 0, backlogs, 0)).isEqualTo(POOL_BYTES * 3 / 4);
-        assertThat(pool.savableBytes(topic, 300, backlogs, 0)).isEqualTo(300);
+        assertThat(pool.backlogBytesSavableFromTrim(topic, 0, backlogs, 8000)).isEqualTo(8000 - POOL_BYTES - 2000);
+        assertThat(pool.backlogBytesSavableFromTrim(topic, 300, backlogs, 8000))
+                .isEqualTo(300 + 8000 - POOL_BYTES - 2000);
+        assertThat(pool.backlogBytesSavableFromTrim(topic, 0, backlogs, 0)).isEqualTo(POOL_BYTES * 3 / 4);
+        assertThat(pool.backlogBytesSavableFromTrim(topic, 300, backlogs, 0)).isEqualTo(300);
     }
 }

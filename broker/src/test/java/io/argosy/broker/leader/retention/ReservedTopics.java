@@ -22,6 +22,6 @@ final class ReservedTopics {
                 whenFull,
                 TopicType.NORMAL,
                 0,
-                Optional.of(TopicReserve.unchecked(reserve))));
+                Optional.of(TopicReserve.withoutLimits(reserve))));
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.retention;
 
-import static io.argosy.broker.leader.retention.TrimFixture.saveAndTrimAll;
+import static io.argosy.broker.leader.retention.TrimFixture.saveMessagesAndTrimWholeLog;
 import static io.argosy.broker.leader.retention.TrimFixture.saveUnreadMessages;
 import static io.argosy.broker.leader.retention.TrimFixture.trim;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -116,7 +116,7 @@ class SavedMessagesTest {
                 .toByteBuffer();
         byte[] bytes = new byte[sealed.remaining()];
         sealed.get(bytes);
-        CompactBatch.stampHeader(bytes, 0, now(), QUIET_TOPIC);
+        CompactBatch.writeTimestampAndTopicId(bytes, 0, now(), QUIET_TOPIC);
         return CompactBatch.of(ByteBuffer.wrap(bytes));
     }
 
@@ -165,7 +165,7 @@ class SavedMessagesTest {
         return leader.messages(QUIET_TOPIC, queueId);
     }
 
-    private <C> List<C> commands(Command.Kind kind, Function<ByteBuffer, C> decoder) {
+    private <C> List<C> loggedCommands(Command.Kind kind, Function<ByteBuffer, C> decoder) {
         return leader.raft.entries().stream()
                 .filter(entry -> entry.type() == EntryType.COMMAND && Command.kindOf(entry.payload()) == kind)
                 .map(entry -> decoder.apply(entry.payload()))
@@ -241,7 +241,7 @@ class SavedMessagesTest {
         IntStream.range(1, QUEUES)
                 .forEach(queueId -> leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, queueId, 20)));
 
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
         assertThat(leader.state.savedMessages().bytesOf(QUIET_TOPIC)).isBetween(10_000L, 12_000L);
         assertThat(messages(0)).hasSize(20);
@@ -249,10 +249,10 @@ class SavedMessagesTest {
     }
 
     @Test
-    void batchWithCanceledMessagesIsNotSavedOncePerRange() {
+    void partlyCanceledBatchIsSavedWithoutDuplicatingData() {
         enqueuePartlyCanceledDelayedBatch(0, 100, 1000);
 
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
         assertThat(messages(0)).hasSize(50);
         assertThat(leader.state.savedMessages().bytesOf(QUIET_TOPIC)).isBetween(50_000L, 65_000L);
@@ -266,9 +266,9 @@ class SavedMessagesTest {
         }
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", BUSY_TOPIC, 0, 2000));
 
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
-        assertThat(commands(Command.Kind.SAVE, SaveMessages::decode))
+        assertThat(loggedCommands(Command.Kind.SAVE, SaveMessages::decode))
                 .singleElement()
                 .satisfies(save -> assertThat(save.count()).isEqualTo(2000));
     }
@@ -276,7 +276,7 @@ class SavedMessagesTest {
     @Test
     void unchangedQueueNeedsNoSaveCommandInLaterTrims() {
         publish(0, 100);
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
         long last = leader.raft.status().lastIndex();
 
         assertThat(saveUnreadMessages(leader, last, Long.MAX_VALUE)).isEqualTo(last);
@@ -285,9 +285,9 @@ class SavedMessagesTest {
     }
 
     @Test
-    void trimStopsBeforeTheFirstUnsavedMessageOfASavedQueue() {
+    void trimStopsBeforeAnUnreadMessageThatIsNotYetSaved() {
         publish(0, 100);
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
         leader.commit(batch(BUSY_TOPIC, 0, 1, 100));
         long next = publish(0, 100);
 
@@ -310,7 +310,7 @@ class SavedMessagesTest {
         assertThat(leader.queues.trimIndex()).isEqualTo(first);
         trim(leader, saveUnreadMessages(leader, first + 1, Long.MAX_VALUE));
         assertThat(leader.queues.trimIndex()).isEqualTo(first + 1);
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
         assertThat(messages(0)).hasSize(2);
         assertThat(savedMessageRowCount()).isEqualTo(3);
@@ -328,7 +328,7 @@ class SavedMessagesTest {
         assertThat(leader.queues.trimIndex()).isEqualTo(clearUpTo);
         leader.machine.flush();
         leader = new LeaderFixture(store, leader.raft.entries());
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
         assertThat(messages(1)).isEqualTo(before);
         assertThat(savedMessageRowCount()).isEqualTo(20);
@@ -372,14 +372,14 @@ class SavedMessagesTest {
     }
 
     @Test
-    void newLeaderKeepsSavedMessagesWhoseTrimItHasNotAppliedYet() {
+    void newLeaderKeepsSavedMessagesWhileATrimIsStillUnapplied() {
         leader.commit(batch(BUSY_TOPIC, 0, 1, 150_000));
         leader.commit(batch(BUSY_TOPIC, 0, 1, 160_000));
         long index = publish(0, 100);
         List<TopicBacklog> quiet = TrimFixture.backlogs(leader).stream()
                 .filter(backlog -> backlog.topic().topicId() == QUIET_TOPIC)
                 .toList();
-        leader.copier()
+        leader.preTrimCopier()
                 .copy(
                         index,
                         quiet,
@@ -405,11 +405,12 @@ class SavedMessagesTest {
     }
 
     @Test
-    void repeatedCommandHasNoEffectEvenAfterItsMessagesWereReleased() {
+    void duplicateSaveCommandDoesNotResurrectConsumedMessages() {
         publish(0, 100);
         saveUnreadMessages(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
-        SaveMessages save = commands(Command.Kind.SAVE, SaveMessages::decode).get(0);
-        saveAndTrimAll(leader);
+        SaveMessages save =
+                loggedCommands(Command.Kind.SAVE, SaveMessages::decode).get(0);
+        saveMessagesAndTrimWholeLog(leader);
         long bytes = leader.state.savedMessages().totalBytes();
 
         assertThat(leader.commit(save, Boolean.class)).isFalse();
@@ -436,7 +437,7 @@ class SavedMessagesTest {
         assertThat(retention.gate().rejectionReason().orElseThrow())
                 .contains("unreadable log entry")
                 .doesNotContain("quiet");
-        PreTrimCopier copier = leader.copier();
+        PreTrimCopier copier = leader.preTrimCopier();
         copier.copy(
                 index,
                 leader.reserveAllocator(LogCapacity.fixed(1 << 20), group -> false)
@@ -457,7 +458,7 @@ class SavedMessagesTest {
     @Test
     void consumedSavedMessagesAreDeletedWithoutATrim() {
         IntStream.range(0, 5).forEach(i -> leader.commit(batch(QUIET_TOPIC, 0, 2, 100)));
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
         long bytes = leader.state.savedMessages().bytesOf(QUIET_TOPIC);
 
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 5));
@@ -482,7 +483,7 @@ class SavedMessagesTest {
         publish(0, 100);
         leader.nowMillis.addAndGet(Duration.ofDays(1).toMillis());
         publish(0, 100);
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
         advanceTimeAndCheckRetention(Duration.ofDays(2).plusMinutes(1));
         assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L);
@@ -493,9 +494,9 @@ class SavedMessagesTest {
     }
 
     @Test
-    void afterARestoreOldMessagesStaySavedOrAreSavedForADay() {
+    void expiredUnreadMessagesAreKeptForADayAfterARestore() {
         publish(0, 100);
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
         publish(1, 100);
         leader.nowMillis.addAndGet(RETENTION.multipliedBy(2).toMillis());
         leader.commit(new MarkRestored(now(), 1000, Optional.empty()));
@@ -517,7 +518,7 @@ class SavedMessagesTest {
         advanceTimeAndCheckRetention(RETENTION.plusMinutes(1));
 
         assertThat(messages(0)).isEmpty();
-        assertThat(commands(Command.Kind.SAVE, SaveMessages::decode)).isEmpty();
+        assertThat(loggedCommands(Command.Kind.SAVE, SaveMessages::decode)).isEmpty();
     }
 
     @Test
@@ -556,7 +557,7 @@ class SavedMessagesTest {
     @Test
     void purgingATopicDeletesItsSavedMessagesAndUnblocksTheTrim() {
         publish(0, 100);
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
         long next = publish(0, 100);
 
         leader.commit(new DeleteTopic(now(), "quiet"));
@@ -570,7 +571,7 @@ class SavedMessagesTest {
     @Test
     void indexOfSavedMessagesSurvivesTheCleanupOfTrimmedRows() {
         IntStream.range(0, 50).forEach(i -> publish(0, 20));
-        saveAndTrimAll(leader);
+        saveMessagesAndTrimWholeLog(leader);
 
         IntStream.range(0, 50).forEach(i -> leader.commit(batch(BUSY_TOPIC, 0, 1, 20)));
 

@@ -33,7 +33,7 @@ class SendThrottleTest {
     }
 
     @Test
-    void fastProducerIsThrottledToGiveATrimEightSeconds() {
+    void fastProducerIsThrottledSoThatFreeSpaceLastsEightSeconds() {
         produce(8, 2);
 
         assertThat(freeBytes).isBetween(1L, 50L * MIB);

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 final class StalledBackupRetentionTest {
 
     private static final int LOG_BYTES_MAX = 1_000_000;
-    private static final int ONE_PERCENT_BYTES = LOG_BYTES_MAX / 100;
+    private static final int ONE_PERCENT_OF_LOG_BYTES = LOG_BYTES_MAX / 100;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final LogRetention retention =
-            leader.retention(LOG_BYTES_MAX, 2 * ONE_PERCENT_BYTES, (deleted, full, then) -> then.run());
+            leader.retention(LOG_BYTES_MAX, 2 * ONE_PERCENT_OF_LOG_BYTES, (deleted, full, then) -> then.run());
 
     @BeforeEach
     void createTopicsAndEnableTheBackup() {
@@ -34,7 +34,7 @@ final class StalledBackupRetentionTest {
         leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         ReservedTopics.create(leader, "ledger", REFUSE, 0);
-        ReservedTopics.create(leader, "payments", DELETE_OLDEST, 9 * ONE_PERCENT_BYTES);
+        ReservedTopics.create(leader, "payments", DELETE_OLDEST, 9 * ONE_PERCENT_OF_LOG_BYTES);
         leader.commit(
                 ConsumerProgressWorkload.consumeUpTo("stopped", topic("ledger").topicId(), 0, 0));
     }
@@ -45,7 +45,7 @@ final class StalledBackupRetentionTest {
 
     /** Sends one message of 1% of the log limit, and checks retention as the broker does. */
     private void send(String name) {
-        int bytes = ONE_PERCENT_BYTES - 100;
+        int bytes = ONE_PERCENT_OF_LOG_BYTES - 100;
         leader.commit(new PublishBatch.Builder(
                         topic(name).topicId(), 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, bytes)
                 .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
@@ -57,11 +57,11 @@ final class StalledBackupRetentionTest {
     private void send(String name, int messages, String... mayReject) {
         for (int i = 0; i < messages; i++) {
             send(name);
-            assertThat(rejectingTopics()).isSubsetOf(List.of(mayReject));
+            assertThat(topicsRejectingSends()).isSubsetOf(List.of(mayReject));
         }
     }
 
-    private List<String> rejectingTopics() {
+    private List<String> topicsRejectingSends() {
         return leader.topics.all().stream()
                 .filter(topic -> retention.gate().rejectionReason().isPresent()
                         || retention.gate().rejectionReason(topic).isPresent())
@@ -70,7 +70,7 @@ final class StalledBackupRetentionTest {
     }
 
     @Test
-    void reservedBacklogSurvivesOneBackupGapWithoutRejectedSends() {
+    void trimAheadOfAStalledBackupKeepsUnreadMessagesInReservedSpace() {
         send("payments", 9);
 
         send("clicks", 200);
@@ -83,16 +83,16 @@ final class StalledBackupRetentionTest {
 
     @Test
     void topicThatBlocksTheTrimIsRejectedBeforeItTakesTheSpaceOfOtherTopics() {
-        for (int i = 0; i < 100 && rejectingTopics().isEmpty(); i++) {
+        for (int i = 0; i < 100 && topicsRejectingSends().isEmpty(); i++) {
             send("ledger");
         }
 
-        assertThat(rejectingTopics()).containsExactly("ledger");
+        assertThat(topicsRejectingSends()).containsExactly("ledger");
         assertThat(retention.gate().logUsedRatio()).isLessThan(0.77);
     }
 
     @Test
-    void backlogThatIsTrimmedOnlyWhenTheLogIsFullCausesNoRejectedSend() {
+    void trimPostponedUntilTheLogIsFullCausesNoRejectedSends() {
         send("clicks", 20);
         send("ledger", 15);
 
@@ -113,6 +113,6 @@ final class StalledBackupRetentionTest {
         for (int i = 0; i < 7; i++) {
             send("clicks");
         }
-        assertThat(rejectingTopics()).containsExactly("clicks", "ledger");
+        assertThat(topicsRejectingSends()).containsExactly("clicks", "ledger");
     }
 }

@@ -62,8 +62,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Stored and unread bytes, compared with the sizes of the log entries that were applied. */
 class TopicBacklogsTest {
 
-    private static final int ORDERS_ID = 1;
-    private static final int CLICKS_ID = 2;
+    private static final int ORDERS_TOPIC_ID = 1;
+    private static final int CLICKS_TOPIC_ID = 2;
     private static final int QUEUES = 4;
     private static final Duration LONG_RETENTION = Duration.ofDays(3);
 
@@ -99,7 +99,7 @@ class TopicBacklogsTest {
 
     private TopicBacklog backlog(int topicId) {
         TopicBacklog backlog =
-                backlogs.of(state.topics().topicIncludingDeleted(topicId).orElseThrow());
+                backlogs.backlogOf(state.topics().topicIncludingDeleted(topicId).orElseThrow());
         assertThat(backlogs.measureAll()).contains(backlog);
         return backlog;
     }
@@ -140,54 +140,55 @@ class TopicBacklogsTest {
     void everyMessageOfATopicWithoutConsumerGroupsIsUnread() {
         raiseFeatureLevel();
         long firstIndex = log.size() + 1L;
-        long bytes = send(ORDERS_ID, 0, 10, 20)
-                + send(ORDERS_ID, 2, 70_000)
-                + apply(compactBatch(ORDERS_ID, 2, 300).bytes());
+        long bytes = send(ORDERS_TOPIC_ID, 0, 10, 20)
+                + send(ORDERS_TOPIC_ID, 2, 70_000)
+                + apply(compactBatch(ORDERS_TOPIC_ID, 2, 300).bytes());
 
-        TopicBacklog orders = backlog(ORDERS_ID);
+        TopicBacklog orders = backlog(ORDERS_TOPIC_ID);
 
         assertThat(List.of(orders.storedBytes(), orders.unreadBytes(), orders.unreadLogBytes()))
                 .containsOnly(bytes);
-        assertThat(state.queues().appendedBytes(ORDERS_ID)).isEqualTo(bytes);
+        assertThat(state.queues().appendedBytes(ORDERS_TOPIC_ID)).isEqualTo(bytes);
         assertThat(orders.sizesAreLowerBounds()).isFalse();
         assertThat(orders.firstUnreadOffsets()).isEqualTo(Map.of(0, 0L, 2, 0L));
         assertThat(orders.oldestUnreadLogIndex()).isEqualTo(firstIndex);
         assertThat(orders.slowestGroup()).isEmpty();
-        assertThat(backlog(CLICKS_ID).storedBytes()).isZero();
-        assertThat(backlog(CLICKS_ID).hasUnread()).isFalse();
+        assertThat(backlog(CLICKS_TOPIC_ID).storedBytes()).isZero();
+        assertThat(backlog(CLICKS_TOPIC_ID).hasUnread()).isFalse();
     }
 
     @Test
     void slowestUnexpiredGroupDeterminesEachQueueBacklog() {
         raiseFeatureLevel();
-        long first = send(ORDERS_ID, 0, 100);
-        long second = send(ORDERS_ID, 0, 200);
-        long other = send(ORDERS_ID, 1, 400);
-        applyConsumerProgress("fast", ORDERS_ID, 0, new ProgressChange.Opened(2));
-        applyConsumerProgress("fast", ORDERS_ID, 1, new ProgressChange.Opened(1));
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
+        long first = send(ORDERS_TOPIC_ID, 0, 100);
+        long second = send(ORDERS_TOPIC_ID, 0, 200);
+        long other = send(ORDERS_TOPIC_ID, 1, 400);
+        applyConsumerProgress("fast", ORDERS_TOPIC_ID, 0, new ProgressChange.Opened(2));
+        applyConsumerProgress("fast", ORDERS_TOPIC_ID, 1, new ProgressChange.Opened(1));
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isZero();
 
-        applyConsumerProgress("slow", ORDERS_ID, 0, new ProgressChange.PullCommitted(1));
+        applyConsumerProgress("slow", ORDERS_TOPIC_ID, 0, new ProgressChange.PullCommitted(1));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes())
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes())
                 .as("queue 1 is not started")
                 .isEqualTo(second + other);
-        assertThat(backlog(ORDERS_ID).slowestGroup()).contains("slow");
-        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(first + second + other);
+        assertThat(backlog(ORDERS_TOPIC_ID).slowestGroup()).contains("slow");
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isEqualTo(first + second + other);
         expiredGroups.add("slow");
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isZero();
         expiredGroups.add("fast");
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(first + second + other);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(first + second + other);
     }
 
     @Test
     void partlyReadBatchCountsByItsUnreadMessages() {
         raiseFeatureLevel();
-        long bytes = send(ORDERS_ID, 0, 100, 100, 100, 100);
+        long bytes = send(ORDERS_TOPIC_ID, 0, 100, 100, 100, 100);
 
-        applyConsumerProgress("billing", ORDERS_ID, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
+        applyConsumerProgress(
+                "billing", ORDERS_TOPIC_ID, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(bytes / 4, within(1L));
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isCloseTo(bytes / 4, within(1L));
     }
 
     @Test
@@ -196,131 +197,132 @@ class TopicBacklogsTest {
         long bytes = 0;
         for (int i = 0; i < 100; i++) {
             bytes += apply(new PublishMultiQueue(
-                    now, List.of(compactBatch(ORDERS_ID, 0, 10), compactBatch(ORDERS_ID, 1, 1010))));
+                    now, List.of(compactBatch(ORDERS_TOPIC_ID, 0, 10), compactBatch(ORDERS_TOPIC_ID, 1, 1010))));
         }
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isBetween(bytes - 100, bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isBetween(bytes - 100, bytes);
 
-        applyConsumerProgress("billing", ORDERS_ID, 0, new ProgressChange.Opened(100));
-        applyConsumerProgress("billing", ORDERS_ID, 1, new ProgressChange.Opened(70));
+        applyConsumerProgress("billing", ORDERS_TOPIC_ID, 0, new ProgressChange.Opened(100));
+        applyConsumerProgress("billing", ORDERS_TOPIC_ID, 1, new ProgressChange.Opened(70));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(30 * (bytes / 200 + 500), within(60L));
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isCloseTo(30 * (bytes / 200 + 500), within(60L));
     }
 
     @Test
     void duplicatesCountAsStoredBytesButNotAsBacklog() {
         raiseFeatureLevel();
         ClientHash client = ClientHash.of("producer");
-        long first = apply(plainBatch(ORDERS_ID, 0, client, 5000));
+        long first = apply(plainBatch(ORDERS_TOPIC_ID, 0, client, 5000));
 
-        long retry = apply(plainBatch(ORDERS_ID, 0, client, 100, 5000, 200));
+        long retry = apply(plainBatch(ORDERS_TOPIC_ID, 0, client, 100, 5000, 200));
 
-        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(first + retry);
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isBetween(first + 300, first + retry - 5000);
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isEqualTo(first + retry);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isBetween(first + 300, first + retry - 5000);
     }
 
     @Test
     void atomicSendCountsEachMessageForItsOwnTopic() {
         raiseFeatureLevel();
         var send = new ConditionalEnqueue.AtomicSend(
-                List.of(new QueueTarget(ORDERS_ID, 0, 1), new QueueTarget(CLICKS_ID, 1, 1)), List.of());
+                List.of(new QueueTarget(ORDERS_TOPIC_ID, 0, 1), new QueueTarget(CLICKS_TOPIC_ID, 1, 1)), List.of());
 
-        long bytes = apply(
-                new ConditionalEnqueue(now, send, plainBatch(ORDERS_ID, 0, ClientHash.of("producer"), 200, 9200)));
+        long bytes = apply(new ConditionalEnqueue(
+                now, send, plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.of("producer"), 200, 9200)));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(bytes / 2 - 4500, within(2L));
-        assertThat(backlog(CLICKS_ID).unreadBytes()).isCloseTo(bytes / 2 + 4500, within(2L));
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isCloseTo(bytes / 2 - 4500, within(2L));
+        assertThat(backlog(CLICKS_TOPIC_ID).unreadBytes()).isCloseTo(bytes / 2 + 4500, within(2L));
     }
 
     @Test
     void pendingMessagesCountAsStoredImmediatelyAndAsBacklogOnceEnqueued() {
         raiseFeatureLevel();
-        PublishBatch messages = plainBatch(ORDERS_ID, 0, ClientHash.NONE, 500);
+        PublishBatch messages = plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 500);
         long held = apply(new StorePendingMessages(now, List.of(new PendingReleaseCondition.Commit()), messages, ""));
         long ticket = PendingMessage.ticket(log.size(), 0);
-        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(held);
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isEqualTo(held);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isZero();
 
         long released =
                 apply(new ConditionalEnqueue(now, new ConditionalEnqueue.PendingDue(List.of(ticket)), messages));
 
-        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(held + released);
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(released);
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isEqualTo(held + released);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(released);
     }
 
     @Test
-    void canceledMessageOfAReleasedCompactBatchIsNotUnread() {
+    void canceledMessageOfADelayedBatchDoesNotCountAsBacklog() {
         raiseFeatureLevel();
         long[] due = {now + 5, now + 5, now + 5, now + 5};
-        CompactBatch batch =
-                CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, due), now, ORDERS_ID));
+        CompactBatch batch = CompactBatch.of(
+                CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, due), now, ORDERS_TOPIC_ID));
         long held = apply(new StorePendingBatch(now, "", "orders", batch));
         long ticket = PendingMessage.ticket(log.size(), 0);
-        apply(new CancelPendingMessage(now, ticket + 1, ORDERS_ID));
+        apply(new CancelPendingMessage(now, ticket + 1, ORDERS_TOPIC_ID));
 
         long released = apply(new ReleasePendingBatch(now, ticket, batch));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(released * 3 / 4, within(2L));
-        assertThat(backlog(ORDERS_ID).storedBytes())
-                .isEqualTo(held + backlog(ORDERS_ID).unreadBytes());
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isCloseTo(released * 3 / 4, within(2L));
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes())
+                .isEqualTo(held + backlog(ORDERS_TOPIC_ID).unreadBytes());
     }
 
     @Test
     void deadLettersAreUnreadUntilTheyAreRedriven() {
         raiseFeatureLevel();
         apply(new CreateTopic(now, "%DLQ%billing", 1, LONG_RETENTION));
-        int dlq = CLICKS_ID + 1;
+        int dlq = CLICKS_TOPIC_ID + 1;
         ProgressChange[] delivery = {
             new ProgressChange.Opened(0), new ProgressChange.Leased(0, 1, new Lease(1, now + 9, 5, "c", 0, false))
         };
-        send(ORDERS_ID, 0, 300);
-        applyConsumerProgress("billing", ORDERS_ID, 0, delivery);
+        send(ORDERS_TOPIC_ID, 0, 300);
+        applyConsumerProgress("billing", ORDERS_TOPIC_ID, 0, delivery);
 
         long deadLetterBytes = apply(new ConditionalEnqueue(
-                now, new LeasedMessage("billing", ORDERS_ID, 0, 0, 5), plainBatch(dlq, 0, ClientHash.NONE, 300)));
+                now, new LeasedMessage("billing", ORDERS_TOPIC_ID, 0, 0, 5), plainBatch(dlq, 0, ClientHash.NONE, 300)));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isZero();
         assertThat(backlog(dlq).unreadBytes()).isEqualTo(deadLetterBytes);
 
         applyConsumerProgress("%REDRIVE%billing", dlq, 0, delivery);
         var redrive =
                 new ConditionalEnqueue.RedriveToGroup("billing", new LeasedMessage("%REDRIVE%billing", dlq, 0, 0, 5));
-        long redriven = apply(new ConditionalEnqueue(now, redrive, plainBatch(ORDERS_ID, 0, ClientHash.NONE, 300)));
+        long redriven =
+                apply(new ConditionalEnqueue(now, redrive, plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 300)));
 
         assertThat(backlog(dlq).unreadBytes()).isZero();
         assertThat(backlog(dlq).storedBytes()).isEqualTo(deadLetterBytes);
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(redriven);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(redriven);
     }
 
     @Test
     void expiredMessagesAreStoredUntilTheLogIsTrimmed() {
         raiseFeatureLevel();
-        long bytes = send(CLICKS_ID, 0, 1000) + send(CLICKS_ID, 0, 1000);
+        long bytes = send(CLICKS_TOPIC_ID, 0, 1000) + send(CLICKS_TOPIC_ID, 0, 1000);
         now += Duration.ofHours(2).toMillis();
 
         apply(new TrimLog(now, 0));
 
-        assertThat(backlog(CLICKS_ID).unreadBytes()).isZero();
-        assertThat(backlog(CLICKS_ID).storedBytes()).isEqualTo(bytes);
+        assertThat(backlog(CLICKS_TOPIC_ID).unreadBytes()).isZero();
+        assertThat(backlog(CLICKS_TOPIC_ID).storedBytes()).isEqualTo(bytes);
         apply(new TrimLog(now, log.size()));
-        assertThat(backlog(CLICKS_ID).storedBytes()).isZero();
+        assertThat(backlog(CLICKS_TOPIC_ID).storedBytes()).isZero();
     }
 
     @Test
     void sizesAreLowerBoundsWhileMessagesFromBeforeFeatureLevel16Remain() {
-        apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_ID, 3, 500))));
+        apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_TOPIC_ID, 3, 500))));
         long oldIndex = log.size();
-        assertThat(backlog(ORDERS_ID).storedBytes()).isZero();
-        assertThat(backlog(ORDERS_ID).hasUnread()).isTrue();
+        assertThat(backlog(ORDERS_TOPIC_ID).storedBytes()).isZero();
+        assertThat(backlog(ORDERS_TOPIC_ID).hasUnread()).isTrue();
         raiseFeatureLevel();
 
-        long bytes = apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_ID, 3, 100))));
+        long bytes = apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_TOPIC_ID, 3, 100))));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(bytes);
-        assertThat(backlog(ORDERS_ID).sizesAreLowerBounds()).isTrue();
-        assertThat(backlog(CLICKS_ID).sizesAreLowerBounds()).isFalse();
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).sizesAreLowerBounds()).isTrue();
+        assertThat(backlog(CLICKS_TOPIC_ID).sizesAreLowerBounds()).isFalse();
         apply(new TrimLog(now, oldIndex));
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(bytes);
-        assertThat(backlog(ORDERS_ID).sizesAreLowerBounds()).isFalse();
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).sizesAreLowerBounds()).isFalse();
     }
 
     @Test
@@ -329,15 +331,15 @@ class TopicBacklogsTest {
         leader.commit(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
         leader.commit(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
         TopicBacklogs measured = new TopicBacklogs(leader.state, expiredGroups::contains, () -> 0);
-        leader.commit(plainBatch(ORDERS_ID, 0, ClientHash.NONE, 1000));
+        leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
         long bytes = measured.measureAll().get(0).unreadBytes();
 
-        TrimFixture.saveAndTrimAll(leader);
+        TrimFixture.saveMessagesAndTrimWholeLog(leader);
 
         assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(bytes);
         assertThat(measured.measureAll().get(0).unreadLogBytes()).isZero();
         assertThat(measured.measureAll().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
-        leader.commit(plainBatch(ORDERS_ID, 0, ClientHash.NONE, 1000));
+        leader.commit(plainBatch(ORDERS_TOPIC_ID, 0, ClientHash.NONE, 1000));
         assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(2 * bytes);
         assertThat(measured.measureAll().get(0).unreadLogBytes()).isEqualTo(bytes);
     }
@@ -345,7 +347,7 @@ class TopicBacklogsTest {
     @Test
     void deletedTopicIsMeasuredWhileItCanBeRestored() {
         raiseFeatureLevel();
-        long bytes = send(ORDERS_ID, 0, 100);
+        long bytes = send(ORDERS_TOPIC_ID, 0, 100);
 
         apply(new DeleteTopic(now, "orders", now + 1000));
         apply(new DeleteTopic(now, "clicks"));
@@ -356,14 +358,14 @@ class TopicBacklogsTest {
     @Test
     void appendsAndUnchangedBacklogsDoNotReadTheStore() {
         raiseFeatureLevel();
-        IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS_ID, queueId, 100));
-        long before = backlog(ORDERS_ID).unreadBytes();
+        IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS_TOPIC_ID, queueId, 100));
+        long before = backlog(ORDERS_TOPIC_ID).unreadBytes();
         long visited = store.visitedRows();
 
-        long bytes =
-                send(ORDERS_ID, 1, 100) + apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_ID, 2, 100))));
+        long bytes = send(ORDERS_TOPIC_ID, 1, 100)
+                + apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_TOPIC_ID, 2, 100))));
 
-        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(before + bytes);
+        assertThat(backlog(ORDERS_TOPIC_ID).unreadBytes()).isEqualTo(before + bytes);
         assertThat(store.visitedRows()).isEqualTo(visited);
     }
 
@@ -415,7 +417,9 @@ class TopicBacklogsTest {
                 otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, () -> 0);
             }
             assertThat(otherBacklogs.measureAll()).as("round %d", round).isEqualTo(backlogs.measureAll());
-            assertThat(logByteRows(otherStore)).as("round %d", round).isEqualTo(logByteRows(store));
+            assertThat(storedTopicLogBytesRows(otherStore))
+                    .as("round %d", round)
+                    .isEqualTo(storedTopicLogBytesRows(store));
         }
 
         apply(new TrimLog(now, log.size() - 1500));
@@ -429,7 +433,7 @@ class TopicBacklogsTest {
                 .isCloseTo(logBytes, within(logBytes / 20));
         apply(new TrimLog(now, log.size()));
         assertThat(backlogs.measureAll()).allMatch(backlog -> backlog.storedBytes() == 0);
-        assertThat(logByteRows(store)).isEmpty();
+        assertThat(storedTopicLogBytesRows(store)).isEmpty();
     }
 
     private void applyRandomEntry(Random random, int topicId) {
@@ -452,7 +456,7 @@ class TopicBacklogsTest {
         }
     }
 
-    private static List<String> logByteRows(StateStore store) {
+    private static List<String> storedTopicLogBytesRows(StateStore store) {
         List<String> rows = new ArrayList<>();
         store.scan(
                 StateStore.Family.META,

@@ -10,14 +10,14 @@ public final class TrimFixture {
     private TrimFixture() {}
 
     /** Saves all unread and pending messages, trims the whole log, and deletes the trimmed entries. */
-    public static void saveAndTrimAll(LeaderFixture leader) {
+    public static void saveMessagesAndTrimWholeLog(LeaderFixture leader) {
         trim(leader, saveUnreadMessages(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE));
     }
 
     /** Saves the unread messages of all topics, and returns the index up to which the log can be trimmed. */
     static long saveUnreadMessages(LeaderFixture leader, long upToIndex, long bytesMax) {
         long[] clearUpTo = {-1};
-        leader.copier().copy(upToIndex, backlogs(leader), bytesMax, index -> clearUpTo[0] = index);
+        leader.preTrimCopier().copy(upToIndex, backlogs(leader), bytesMax, index -> clearUpTo[0] = index);
         return clearUpTo[0];
     }
 

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 class UnreadDeletionMonitorTest {
 
-    private static final int ORDERS_ID = 1;
-    private static final int INVOICES_ID = 2;
+    private static final int ORDERS_TOPIC_ID = 1;
+    private static final int INVOICES_TOPIC_ID = 2;
 
     private final AtomicLong nowNanos = new AtomicLong();
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
@@ -41,12 +41,12 @@ class UnreadDeletionMonitorTest {
     }
 
     private void startReading(String group, int queueId) {
-        GroupQueueKey queue = new GroupQueueKey(group, ORDERS_ID, queueId);
+        GroupQueueKey queue = new GroupQueueKey(group, ORDERS_TOPIC_ID, queueId);
         leader.commit(new UpdateConsumerProgress(
                 leader.nowMillis.get(),
                 List.of(group),
                 List.of(new QueueChange(
-                        queue, new ProgressChange.Opened(leader.queues.minOffset(ORDERS_ID, queueId))))));
+                        queue, new ProgressChange.Opened(leader.queues.minOffset(ORDERS_TOPIC_ID, queueId))))));
     }
 
     private void publishAndDelete(int topicId, int messages) {
@@ -67,8 +67,8 @@ class UnreadDeletionMonitorTest {
 
         int warnings = 0;
         for (int minute = 0; minute < 150; minute++) {
-            publishAndDelete(ORDERS_ID, 2);
-            publishAndDelete(INVOICES_ID, 1);
+            publishAndDelete(ORDERS_TOPIC_ID, 2);
+            publishAndDelete(INVOICES_TOPIC_ID, 1);
             warnings += monitor.scan(true);
             nowNanos.addAndGet(Duration.ofMinutes(1).toNanos());
         }
@@ -87,8 +87,8 @@ class UnreadDeletionMonitorTest {
     @Test
     void followerCountsButDoesNotWarn() {
         startReading("slow", 0);
-        publishAndDelete(ORDERS_ID, 10);
-        publishAndDelete(INVOICES_ID, 10);
+        publishAndDelete(ORDERS_TOPIC_ID, 10);
+        publishAndDelete(INVOICES_TOPIC_ID, 10);
 
         assertThat(monitor.scan(false)).isZero();
         assertThat(monitor.losses()).hasSize(1);
@@ -96,11 +96,11 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void countOfATopicRemainsWhenAConsumerGroupStartsLater() {
-        publishAndDelete(ORDERS_ID, 100);
+    void deletedMessageCountOfATopicIsKeptWhenAConsumerGroupStartsLater() {
+        publishAndDelete(ORDERS_TOPIC_ID, 100);
         monitor.scan(true);
         startReading("late", 0);
-        publishAndDelete(ORDERS_ID, 7);
+        publishAndDelete(ORDERS_TOPIC_ID, 7);
         monitor.scan(true);
 
         assertThat(monitor.topicLosses()).extracting(TopicLoss::messages).containsExactly(100L);
@@ -111,14 +111,14 @@ class UnreadDeletionMonitorTest {
 
     @Test
     void belowFeatureLevel17ARestartedReplicaCountsOnlyNewDeletionsOfATopic() {
-        publishAndDelete(ORDERS_ID, 100);
+        publishAndDelete(ORDERS_TOPIC_ID, 100);
         leader.groupTable.reload(leader.store);
         UnreadDeletionMonitor restarted = monitor(nowNanos::get);
         restarted.scan(true);
-        assertThat(restarted.hasLoadedCounts()).isTrue();
+        assertThat(restarted.hasLoadedDeletionCounts()).isTrue();
         assertThat(restarted.topicLosses()).isEmpty();
 
-        publishAndDelete(ORDERS_ID, 3);
+        publishAndDelete(ORDERS_TOPIC_ID, 3);
         restarted.scan(true);
 
         assertThat(restarted.topicLosses()).extracting(TopicLoss::messages).containsExactly(3L);
@@ -128,9 +128,9 @@ class UnreadDeletionMonitorTest {
     void slowScanIsRepeatedOnlyAfterAPause() {
         UnreadDeletionMonitor slow =
                 monitor(() -> nowNanos.addAndGet(Duration.ofMillis(100).toNanos()));
-        publishAndDelete(ORDERS_ID, 1);
+        publishAndDelete(ORDERS_TOPIC_ID, 1);
         slow.scan(true);
-        publishAndDelete(ORDERS_ID, 1);
+        publishAndDelete(ORDERS_TOPIC_ID, 1);
 
         slow.scan(true);
         assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(1L);

@@ -29,7 +29,8 @@ class ClientRegistryTest {
     private static final int MEMORY_BYTES = 1 << 20;
 
     private final AtomicLong nowNanos = new AtomicLong();
-    private final LeaderMemoryBudget.Account memory = new LeaderMemoryBudget(MEMORY_BYTES).of(Category.SUBSCRIPTIONS);
+    private final LeaderMemoryBudget.Account memory =
+            new LeaderMemoryBudget(MEMORY_BYTES).accountFor(Category.SUBSCRIPTIONS);
     private final ClientRegistry clients = new ClientRegistry(0, nowNanos::get, memory);
     private final List<String> goneClients = new ArrayList<>();
     private final Object firstConnection = new Object();
@@ -123,9 +124,9 @@ class ClientRegistryTest {
         ClientRegistry elsewhere = new ClientRegistry(0, nowNanos::get, memory);
         elsewhere.touch(SHOP_CLIENT);
         elsewhere.touch(OTHER_USER_CLIENT);
-        clients.merge(elsewhere.buildReport(true));
+        clients.mergeReplicaReport(elsewhere.buildReport(true));
         elsewhere.onTermination(OTHER_USER_CLIENT);
-        clients.merge(elsewhere.buildReport(false));
+        clients.mergeReplicaReport(elsewhere.buildReport(false));
 
         assertThat(goneClients).containsExactly(OTHER_USER_CLIENT);
         assertThat(clients.alive(SHOP_CLIENT)).isTrue();
@@ -133,16 +134,16 @@ class ClientRegistryTest {
 
     /** A rolling update: its calls tell the user, its reports do not. */
     @Test
-    void reportOfAnOlderReplicaAppliesToAllUsersOfAClientId() {
+    void activityReportWithoutAUserAppliesToAllClientsWithThatId() {
         clients.touch(SHOP_CLIENT, firstConnection);
         advanceTime(100);
-        clients.merge(ClientReport.newBuilder()
+        clients.mergeReplicaReport(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1"))
                 .build());
         advanceTime(100);
         assertThat(clients.alive(SHOP_CLIENT)).isTrue();
 
-        clients.merge(ClientReport.newBuilder().addGone("c1").build());
+        clients.mergeReplicaReport(ClientReport.newBuilder().addGone("c1").build());
         assertThat(goneClients).containsExactly(SHOP_CLIENT);
     }
 
@@ -167,7 +168,7 @@ class ClientRegistryTest {
         clients.onConnectionEnded("c1", firstConnection);
         nowNanos.addAndGet(Duration.ofSeconds(1).toNanos());
 
-        clients.merge(ClientReport.newBuilder()
+        clients.mergeReplicaReport(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1").setAgeMillis(999))
                 .build());
         advanceTime(20);
@@ -193,10 +194,10 @@ class ClientRegistryTest {
         clients.touch("c1", firstConnection);
         clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
-        clients.merge(ClientReport.newBuilder()
+        clients.mergeReplicaReport(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1"))
                 .build());
-        clients.merge(ClientReport.newBuilder().addGone("c1").build());
+        clients.mergeReplicaReport(ClientReport.newBuilder().addGone("c1").build());
 
         assertThat(clients.closedCleanly("c1")).isTrue();
     }
@@ -229,7 +230,7 @@ class ClientRegistryTest {
 
     /** It talks to another replica since, which will tell. */
     @Test
-    void newLeaderIgnoresDecisionsThatItMadeAsAFollower() {
+    void disconnectedClientIsPresumedAliveWhenTheReplicaBecomesLeader() {
         clients.touch("c1", firstConnection);
         clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
@@ -260,14 +261,14 @@ class ClientRegistryTest {
         private final ClientRegistry leaderRegistry;
 
         Leader(int memoryBytes) {
-            memory = new LeaderMemoryBudget(memoryBytes).of(Category.SUBSCRIPTIONS);
+            memory = new LeaderMemoryBudget(memoryBytes).accountFor(Category.SUBSCRIPTIONS);
             leaderRegistry = new ClientRegistry(0, nowNanos::get, memory);
             leaderRegistry.onBecameLeader();
         }
 
-        ClientReport deliverReport(boolean everything) {
+        ClientReport deliverClientReport(boolean everything) {
             ClientReport report = clients.buildReport(everything);
-            leaderRegistry.merge(report);
+            leaderRegistry.mergeReplicaReport(report);
             return report;
         }
 
@@ -289,18 +290,18 @@ class ClientRegistryTest {
     void subscriptionChangesAreReportedToTheLeader() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 3, "a = ");
-        assertThat(leader.deliverReport(true).getSeen(0).getSubscriptionsCount())
+        assertThat(leader.deliverClientReport(true).getSeen(0).getSubscriptionsCount())
                 .isEqualTo(3);
         nowNanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 3, "a = ");
-        ClientReport alive = leader.deliverReport(false);
+        ClientReport alive = leader.deliverClientReport(false);
         assertThat(alive.getSeen(0).getSubscriptionsCount()).isZero();
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 1, "b = ");
-        leader.deliverReport(false);
+        leader.deliverClientReport(false);
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("b = 1")));
         assertThat(leader.leaderRegistry.filters("g", "t2")).contains(Set.of());
     }
@@ -310,7 +311,7 @@ class ClientRegistryTest {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("good", 2, "a = ");
         subscribe("bad", 2, "a > 5 b = ");
-        leader.deliverReport(true);
+        leader.deliverClientReport(true);
 
         String error = "expected AND, OR or the end, found 'b', at character 7";
         assertThat(leader.leaderRegistry.invalidFilters("g"))
@@ -320,7 +321,7 @@ class ClientRegistryTest {
         assertThat(leader.leaderRegistry.invalidFilters("other")).isEmpty();
 
         subscribe("many", 2 * ClientRegistry.INVALID_FILTERS_MAX, "NULL = ");
-        leader.deliverReport(false);
+        leader.deliverClientReport(false);
         assertThat(leader.leaderRegistry.invalidFilters("g")).hasSize(ClientRegistry.INVALID_FILTERS_MAX);
         leader.leaderRegistry.onTermination("bad");
         leader.leaderRegistry.onTermination("many");
@@ -335,14 +336,14 @@ class ClientRegistryTest {
     void leaderRelearnsSubscriptionsOfAnExpiredClientOnItsNextActivity() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 1, "a = ");
-        leader.deliverReport(true);
+        leader.deliverClientReport(true);
         nowNanos.addAndGet(ClientRegistry.EXPIRY.toNanos() - 1);
         clients.touch("c1");
         nowNanos.addAndGet(1);
         leader.leaderRegistry.expire();
         assertThat(leader.leaderRegistry.alive("c1")).isFalse();
 
-        leader.deliverReport(false);
+        leader.deliverClientReport(false);
 
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
     }
@@ -374,7 +375,7 @@ class ClientRegistryTest {
         Leader leader = new Leader(MEMORY_BYTES / 10);
         subscribe("small", 1, "a = ");
         subscribe("large", 200, "b = ");
-        leader.deliverReport(true);
+        leader.deliverClientReport(true);
         nowNanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
         assertThat(leader.filters()).isEmpty();
         assertThat(leader.memory.categoryBytes()).isBetween(1L, 2_000L);
@@ -383,7 +384,7 @@ class ClientRegistryTest {
         nowNanos.addAndGet(ClientRegistry.REPORT_REFRESH_INTERVAL.toNanos());
         clients.touch("large");
         clients.touch("small");
-        leader.deliverReport(false);
+        leader.deliverClientReport(false);
 
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1"), MessageFilter.ofSql("b = 1")));
     }
@@ -391,8 +392,8 @@ class ClientRegistryTest {
     /** A leader reads a report on the threads that carry heartbeats. */
     @Test
     void largeSubscriptionListsAreDeferredToLaterReports() {
-        ClientRegistry many =
-                new ClientRegistry(0, nowNanos::get, new LeaderMemoryBudget(1 << 30).of(Category.SUBSCRIPTIONS));
+        ClientRegistry many = new ClientRegistry(
+                0, nowNanos::get, new LeaderMemoryBudget(1 << 30).accountFor(Category.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
             many.onActivity(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
@@ -436,7 +437,7 @@ class ClientRegistryTest {
         follower.onPublishTopics("p1", List.of("orders"));
         follower.onLibraryInfo("p1", GO_LIBRARY);
 
-        clients.merge(follower.buildReport(true));
+        clients.mergeReplicaReport(follower.buildReport(true));
         nowNanos.addAndGet(Duration.ofSeconds(3).toNanos());
 
         ClientDescription seen = singleClient(clients);
@@ -520,16 +521,16 @@ class ClientRegistryTest {
     }
 
     @Test
-    void filtersOfOneUserLeaveMemoryForThoseOfOthers() {
+    void oneUserCannotExhaustTheFilterMemory() {
         Leader leader = new Leader(400_000);
         for (int i = 0; i < 100; i++) {
             subscribe(ClientKey.of("greedy", "c" + i), 5, "a" + i + " = ");
         }
-        leader.deliverReport(true);
+        leader.deliverClientReport(true);
         long ofGreedy = leader.memory.categoryBytes();
 
         subscribe(ClientKey.of("modest", "c"), 20, "b = ");
-        leader.deliverReport(false);
+        leader.deliverClientReport(false);
 
         assertThat(ofGreedy).isBetween(90_000L, 100_000L);
         assertThat(leader.memory.categoryBytes()).isGreaterThan(ofGreedy + 10_000);

@@ -85,14 +85,14 @@ final class QueueAssignmentCoordinatorTest {
         return response;
     }
 
-    private static ShareQueuesResponse response(LeaderFixture.Response response) {
+    private static ShareQueuesResponse parseResponse(LeaderFixture.Response response) {
         assertThat(response.completed).isTrue();
         return TestProtos.parse(ShareQueuesResponse.parser(), response.bytes().get(0));
     }
 
     private static List<Integer> assignedQueues(LeaderFixture.Response response) {
-        assertOk(response(response).getStatus());
-        return response(response).getQueuesList();
+        assertOk(parseResponse(response).getStatus());
+        return parseResponse(response).getQueuesList();
     }
 
     @Test
@@ -152,19 +152,19 @@ final class QueueAssignmentCoordinatorTest {
     void unreadableTopicAssignsNoQueues() {
         alterTopic(4, TopicPermission.WRITE);
 
-        assertThat(response(poll("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(parseResponse(poll("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
     }
 
     @Test
     void invalidRequestIsRejectedWithItsReason() {
-        assertThat(response(send(copyFromUtf8("no protobuf"))).getStatus().getCode())
+        assertThat(parseResponse(send(copyFromUtf8("no protobuf"))).getStatus().getCode())
                 .isEqualTo(Code.BAD_REQUEST);
-        assertThat(response(poll("")).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
-        assertThat(response(poll(ShareQueuesRequest.newBuilder().setTopic("orders")))
+        assertThat(parseResponse(poll("")).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
+        assertThat(parseResponse(poll(ShareQueuesRequest.newBuilder().setTopic("orders")))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
-        assertThat(response(poll(ShareQueuesRequest.newBuilder().setGroup("billing")))
+        assertThat(parseResponse(poll(ShareQueuesRequest.newBuilder().setGroup("billing")))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.ILLEGAL_TOPIC);
@@ -204,7 +204,7 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
-    void unloggedGroupWaitsForMembersAfterFailoverFromAnOlderVersion() {
+    void unpersistedGroupWaitsForMembersToRejoinAfterFailover() {
         allGroupsAreLogged = false;
         leadership.becomeLeader(2, 1);
         timers.advance(ONE_MILLI);
@@ -220,7 +220,7 @@ final class QueueAssignmentCoordinatorTest {
             poll("member-" + i);
         }
 
-        ShareQueuesResponse rejected = response(poll("one more"));
+        ShareQueuesResponse rejected = parseResponse(poll("one more"));
 
         assertThat(rejected.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(rejected.getStatus().getMessage()).contains("billing").contains("1000 consumers");
@@ -242,7 +242,7 @@ final class QueueAssignmentCoordinatorTest {
             poll(request.setGroup("g" + i / 10).setMember("m" + i));
         }
 
-        assertThat(response(poll(request.setGroup("more"))).getStatus().getMessage())
+        assertThat(parseResponse(poll(request.setGroup("more"))).getStatus().getMessage())
                 .contains("user 'greedy' has used up its share");
         caller = new AuthenticationResult("modest", "");
         assertThat(assignedQueues(poll(request.setGroup("other")))).hasSize(4);

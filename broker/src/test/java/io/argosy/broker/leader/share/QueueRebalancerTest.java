@@ -58,7 +58,7 @@ final class QueueRebalancerTest {
 
                 @Override
                 public void notLeader() {
-                    schedule(100, () -> pollAgain(asked));
+                    schedule(100, () -> pollIfSequenceUnchanged(asked));
                 }
             };
             schedule(
@@ -67,10 +67,10 @@ final class QueueRebalancerTest {
                             new QueueRebalancer.MemberRequest(
                                     name, "", asked, Strategy.STICKY, held, Duration.ofSeconds(2)),
                             response));
-            timers.schedule(Duration.ofSeconds(3).toNanos(), () -> pollAgain(asked));
+            timers.schedule(Duration.ofSeconds(3).toNanos(), () -> pollIfSequenceUnchanged(asked));
         }
 
-        private void pollAgain(long asked) {
+        private void pollIfSequenceUnchanged(long asked) {
             if (!dead && asked == sequence) {
                 poll();
             }
@@ -159,7 +159,7 @@ final class QueueRebalancerTest {
     }
 
     @Test
-    void queuesOfALeavingMemberMoveImmediatelyAndThoseOfADeadMemberWithinTenSeconds() {
+    void queuesAreReassignedImmediatelyOnLeaveAndWithinTenSecondsOnCrash() {
         Member stays = new Member("a");
         Member leaves = new Member("b");
         Member dies = new Member("c");
@@ -184,7 +184,7 @@ final class QueueRebalancerTest {
         advanceTime(Duration.ofSeconds(1));
         int before = first.ownershipChangeCount + second.ownershipChangeCount;
 
-        rebalancer.resize(QUEUES + 4);
+        rebalancer.setQueueCount(QUEUES + 4);
         advanceTime(Duration.ofMillis(500));
 
         assertThat(queueCounts()).containsExactly(6, 6);
@@ -308,7 +308,7 @@ final class QueueRebalancerTest {
             case 0 -> failOver();
             case 1 -> {
                 queueCount += random.nextInt(3);
-                rebalancer.resize(queueCount);
+                rebalancer.setQueueCount(queueCount);
             }
             case 2 -> living.stream().findAny().ifPresent(member -> member.dead = true);
             case 3 ->

@@ -55,8 +55,8 @@ import org.junit.jupiter.api.Test;
 /** Half and delayed messages that come in compact batches, and the ends of their transactions by tickets. */
 class CompactPendingMessagesTest {
 
-    private static final int TOPIC = 1;
-    private static final int QUEUE = 2;
+    private static final int TOPIC_ID = 1;
+    private static final int QUEUE_ID = 2;
     private static final CallContext CALLER =
             new CallContext("c", new AuthenticationResult("shop", ""), "", "JAVA", "5", "", "grpc-java", 0, 0);
 
@@ -65,7 +65,7 @@ class CompactPendingMessagesTest {
     private ResourceAuthorizer authorizer = ALLOW_ALL;
 
     private Outcome<Long> send(long sequence, long... dueMillis) {
-        return publish(CompactBatches.pendingBatch(9, QUEUE, sequence, dueMillis));
+        return publish(CompactBatches.pendingBatch(9, QUEUE_ID, sequence, dueMillis));
     }
 
     private Outcome<Long> publish(byte[] batch) {
@@ -81,9 +81,9 @@ class CompactPendingMessagesTest {
         return ((Outcome.Done<Long>) send(1, dueMillis)).result();
     }
 
-    private static TicketRun.Builder ticketRange(long first, int count, boolean commit) {
+    private static TicketRun.Builder transactionTicketRange(long first, int count, boolean commit) {
         return TicketRun.newBuilder()
-                .setTopicId(TOPIC)
+                .setTopicId(TOPIC_ID)
                 .setFirstTicket(first)
                 .setCount(count)
                 .setCommit(commit);
@@ -129,7 +129,7 @@ class CompactPendingMessagesTest {
     }
 
     private List<Message> deliveredMessages() {
-        return leader.messages(TOPIC, QUEUE).stream()
+        return leader.messages(TOPIC_ID, QUEUE_ID).stream()
                 .map(stored -> parseMessage(stored.bytes()))
                 .toList();
     }
@@ -168,28 +168,28 @@ class CompactPendingMessagesTest {
     void batchRetriedAtTheNextLeaderKeepsItsPendingMessageIds() {
         long first = storePending(0, 0, 0);
 
-        leader = new LeaderFixture(store.crash(), leader.raft.entries());
+        leader = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
 
         assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(3);
-        assertThat(endTransactionsAndListFailures(request(
-                        ticketRange(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(
+                        PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
                 .as("the entry of the repetition")
                 .containsExactly(0, 1, 2);
         assertThat(deliveredMessages()).isEmpty();
     }
 
     @Test
-    void fullyCommittedBatchIsReleasedUnchangedOnce() {
+    void fullyCommittedBatchIsEnqueuedIntactExactlyOnce() {
         long first = storePending(0, 0, 0);
 
-        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 3, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(first, 3, true))))
                 .isEmpty();
         assertThat(lastCommandKind()).isEqualTo(Command.Kind.RELEASE_COMPACT);
         long released = leader.raft.status().lastIndex();
-        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 3, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(first, 3, true))))
                 .isEmpty();
-        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 3, false))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(first, 3, false))))
                 .containsExactly(0, 1, 2);
         assertThat(leader.raft.status().lastIndex()).isEqualTo(released);
         assertThat(leader.commit(ReleasePendingBatch.decode(entry(released)), Integer.class))
@@ -211,24 +211,24 @@ class CompactPendingMessagesTest {
     @Test
     void individuallyResolvedMessageKeepsItsOutcomeWhenItsBatchIsResolved() {
         long first = storePending(0, 0, 0, 0, 0);
-        assertThat(endTransactionsAndListFailures(
-                        request(ticketRange(first + 1, 1, false), ticketRange(first + 3, 1, true))))
+        assertThat(endTransactionsAndListFailures(request(
+                        transactionTicketRange(first + 1, 1, false), transactionTicketRange(first + 3, 1, true))))
                 .isEmpty();
 
-        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 5, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(first, 5, true))))
                 .containsExactly(1);
 
         assertThat(bodies()).containsExactly("m3", "m0", "m2", "m4");
     }
 
     @Test
-    void partsOfABatchAreReleasedAsSingleMessagesInAnyOrder() {
+    void halfMessagesOfABatchCanBeCommittedSeparatelyInAnyOrder() {
         long first = storePending(new long[100]);
 
         assertThat(endTransactionsAndListFailures(request(
-                        ticketRange(first + 70, 30, true),
-                        ticketRange(first + 33, 1, true),
-                        ticketRange(first, 33, true))))
+                        transactionTicketRange(first + 70, 30, true),
+                        transactionTicketRange(first + 33, 1, true),
+                        transactionTicketRange(first, 33, true))))
                 .isEmpty();
 
         assertThat(lastCommandKind()).isEqualTo(Command.Kind.RELEASE);
@@ -275,22 +275,22 @@ class CompactPendingMessagesTest {
                 .isZero();
     }
 
-    private Outcome<Long> sendFrom(String host) {
+    private Outcome<Long> sendFromHost(String host) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32_768], host);
         for (int i = 0; i < 32_768; i++) {
             builder.add(ByteBuffer.allocate(1), Optional.empty(), List.of(), Map.of());
             builder.setDueTime(CompactBatch.HALF_MESSAGE_DUE_TIME);
         }
-        return publish(CompactBatches.sealToBytes(builder, 9, QUEUE, 1));
+        return publish(CompactBatches.sealToBytes(builder, 9, QUEUE_ID, 1));
     }
 
     @Test
     void oversizedBornHostIsRejected() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
 
-        assertThat(sendFrom("ü".repeat(128)).error()).map(BrokerError::code).contains(MESSAGE_PROPERTIES_TOO_LARGE);
+        assertThat(sendFromHost("ü".repeat(128)).error()).map(BrokerError::code).contains(MESSAGE_PROPERTIES_TOO_LARGE);
         assertThat(leader.pendingTable.totals().messages()).isZero();
-        assertThat(sendFrom("h".repeat(255)).isDone()).isTrue();
+        assertThat(sendFromHost("h".repeat(255)).isDone()).isTrue();
     }
 
     @Test
@@ -299,20 +299,20 @@ class CompactPendingMessagesTest {
         long readable = ((Outcome.Done<Long>) send(2, 0, 0)).result();
         leader.raft.makeUnreadableUpTo(PendingMessage.logIndexOf(lost));
 
-        EndTransactionsResponse response =
-                endTransactions(request(ticketRange(readable, 2, true), ticketRange(lost, 2, true)));
+        EndTransactionsResponse response = endTransactions(
+                request(transactionTicketRange(readable, 2, true), transactionTicketRange(lost, 2, true)));
 
         assertOk(response.getStatus());
         assertThat(response.getFailuresList())
                 .extracting(FailedEnd::getNumber, failed -> failed.getStatus().getCode())
                 .containsExactly(tuple(2, Code.TOO_MANY_REQUESTS), tuple(3, Code.TOO_MANY_REQUESTS));
         assertThat(bodies()).containsExactly("m0", "m1");
-        assertThat(endTransactions(request(ticketRange(lost, 2, true)))
+        assertThat(endTransactions(request(transactionTicketRange(lost, 2, true)))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
         leader.raft.makeUnreadableUpTo(0);
-        assertThat(endTransactionsAndListFailures(request(ticketRange(lost, 2, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(lost, 2, true))))
                 .isEmpty();
     }
 
@@ -326,22 +326,22 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void commitIgnoresDelayedMessagesAndThoseOfAnotherGroupOrTopic() {
+    void commitHasNoEffectOnDelayedMessagesOrWithAWrongGroupOrTopic() {
         long due = leader.nowMillis.get() + 60_000;
         long first = storePending(0, 0);
         long delayed = ((Outcome.Done<Long>) send(2, due, due)).result();
 
         assertThat(endTransactionsAndListFailures(
-                        request(ticketRange(first, 2, true)).setBrokerGroup("g2")))
+                        request(transactionTicketRange(first, 2, true)).setBrokerGroup("g2")))
                 .containsExactly(0, 1);
         assertThat(endTransactionsAndListFailures(
-                        request(ticketRange(first, 2, true).setTopicId(TOPIC + 1))))
+                        request(transactionTicketRange(first, 2, true).setTopicId(TOPIC_ID + 1))))
                 .containsExactly(0, 1);
-        assertThat(endTransactionsAndListFailures(request(ticketRange(delayed, 2, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(delayed, 2, true))))
                 .containsExactly(0, 1);
         assertThat(deliveredMessages()).isEmpty();
 
-        assertThat(endTransactionsAndListFailures(request(ticketRange(first + 1, 2, true))))
+        assertThat(endTransactionsAndListFailures(request(transactionTicketRange(first + 1, 2, true))))
                 .containsExactly(1);
         assertThat(bodies()).containsExactly("m1");
     }
@@ -351,13 +351,14 @@ class CompactPendingMessagesTest {
         long first = storePending(0, 0);
 
         assertThat(List.of(
-                        request(ticketRange(first, 10_001, true)),
-                        request(ticketRange(first, -1, true), ticketRange(first, 3, true)),
-                        request(ticketRange(first, 2, true), ticketRange(first, 0, true)),
-                        request(ticketRange(first, 2, true)).addEnds(EndTransactionRequest.getDefaultInstance())))
+                        request(transactionTicketRange(first, 10_001, true)),
+                        request(transactionTicketRange(first, -1, true), transactionTicketRange(first, 3, true)),
+                        request(transactionTicketRange(first, 2, true), transactionTicketRange(first, 0, true)),
+                        request(transactionTicketRange(first, 2, true))
+                                .addEnds(EndTransactionRequest.getDefaultInstance())))
                 .allMatch(request -> endTransactions(request).getStatus().getCode() == Code.BAD_REQUEST);
         authorizer = (caller, action, resource, name) -> false;
-        assertThat(endTransactions(request(ticketRange(first, 2, true)))
+        assertThat(endTransactions(request(transactionTicketRange(first, 2, true)))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.FORBIDDEN);

@@ -154,7 +154,7 @@ class DelayedMessagesTest implements LeadershipView {
         long now = leader.nowMillis.get();
         tasks.clear();
         leadershipListeners.clear();
-        store = store.crash();
+        store = store.crashAndReopen();
         leader = new LeaderFixture(store, leader.raft.entries());
         leader.nowMillis.set(now);
         term++;
@@ -165,11 +165,11 @@ class DelayedMessagesTest implements LeadershipView {
         return textMessage("bills", propertiesWithId(id).setMessageType(MessageType.TRANSACTION), "body of " + id);
     }
 
-    private String sendHalf(String id) {
-        return sendHalf(halfMessage(id));
+    private String sendHalfMessage(String id) {
+        return sendHalfMessage(halfMessage(id));
     }
 
-    private String sendHalf(Message.Builder message) {
+    private String sendHalfMessage(Message.Builder message) {
         SendMessageResponse response =
                 leader.send(SendMessageRequest.newBuilder().addMessages(message).build());
         assertOk(response.getStatus());
@@ -207,7 +207,7 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void transactionsInOneRequestEndIndependently() {
         raiseFeatureLevel();
-        List<String> ids = List.of(sendHalf("a"), sendHalf("b"), sendHalf("c"));
+        List<String> ids = List.of(sendHalfMessage("a"), sendHalfMessage("b"), sendHalfMessage("c"));
 
         EndTransactionsResponse response = parse(
                 EndTransactionsResponse.parser(),
@@ -231,10 +231,10 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void transactionEndForAnotherGroupOrTopicHasNoEffect() {
         raiseFeatureLevel();
-        RecallHandle open = RecallHandle.decode(sendHalf("a")).orElseThrow();
+        RecallHandle open = RecallHandle.decode(sendHalfMessage("a")).orElseThrow();
         List<RecallHandle> others = List.of(
-                new RecallHandle("g2", open.topicId(), open.dueMillis(), open.ticket(), "b"),
-                new RecallHandle("g1", open.topicId() + 1, open.dueMillis(), open.ticket(), "b"));
+                new RecallHandle("g2", open.topicId(), open.dueMillis(), open.delayedMessageTicket(), "b"),
+                new RecallHandle("g1", open.topicId() + 1, open.dueMillis(), open.delayedMessageTicket(), "b"));
 
         for (RecallHandle other : others) {
             assertThat(endTransaction(other.encode(), COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
@@ -251,7 +251,7 @@ class DelayedMessagesTest implements LeadershipView {
     void concurrentTransactionEndsShareLogEntries() {
         raiseFeatureLevel();
         List<String> ids =
-                IntStream.range(0, 100).mapToObj(i -> sendHalf("m" + i)).toList();
+                IntStream.range(0, 100).mapToObj(i -> sendHalfMessage("m" + i)).toList();
         List<Runnable> tasks = new ArrayList<>();
         TransactionResolver resolver = new TransactionResolver(
                 "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, tasks::add);
@@ -280,9 +280,9 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void halfMessageIsVisibleOnlyAfterCommit() {
         raiseFeatureLevel();
-        String committed = sendHalf("committed");
-        String rolledBack = sendHalf("rolled back");
-        String open = sendHalf("open");
+        String committed = sendHalfMessage("committed");
+        String rolledBack = sendHalfMessage("rolled back");
+        String open = sendHalfMessage("open");
         advanceTime(1000);
         failOver();
         assertThat(deliveredIds()).isEmpty();
@@ -308,9 +308,9 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** A producer abandons a transaction that is reported as unknown. */
     @Test
-    void newLeaderChecksAgainBeforeItReportsAnUnknownTransaction() {
+    void newLeaderDoesNotReportANotYetAppliedTransactionAsUnknown() {
         raiseFeatureLevel();
-        RecallHandle id = RecallHandle.decode(sendHalf("a")).orElseThrow();
+        RecallHandle id = RecallHandle.decode(sendHalfMessage("a")).orElseThrow();
         List<LogEntry> log = leader.raft.entries();
         LeaderFixture elected = new LeaderFixture(new InMemoryStateStore(), log.subList(0, log.size() - 1));
         Queue<Runnable> work = new ArrayDeque<>();
@@ -330,7 +330,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     private final LeaderMemoryBudget memory = new LeaderMemoryBudget(4 << 20);
 
-    private TransactionCheckScheduler checkScheduler() {
+    private TransactionCheckScheduler transactionCheckScheduler() {
         return new TransactionCheckScheduler(
                 "g1",
                 this,
@@ -339,7 +339,7 @@ class DelayedMessagesTest implements LeadershipView {
                 leader.topics,
                 new DeliveredMessageEncoder("h"),
                 ProducerRpcMethods::encodeTransactionCheck,
-                memory.of(Category.PRODUCER_QUESTIONS),
+                memory.accountFor(Category.PRODUCER_QUESTIONS),
                 leader.clock,
                 timer());
     }
@@ -352,14 +352,14 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     /** The report of a replica that has producers of these topics, and has delivered the checks of these tickets. */
-    private static ClientReport.Builder report(List<String> topics, List<Long> asked) {
+    private static ClientReport.Builder clientReport(List<String> topics, List<Long> asked) {
         return ClientReport.newBuilder()
                 .setTellsAsked(true)
                 .addAllProducerTopics(topics)
                 .addAllAsked(asked);
     }
 
-    private static List<Long> tickets(List<ProducerQuestion> questions) {
+    private static List<Long> ticketsOfTransactionChecks(List<ProducerQuestion> questions) {
         return questions.stream().map(ProducerQuestion::getNumber).toList();
     }
 
@@ -370,21 +370,21 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void transactionCheckGoesToAReplicaWithAProducerOfTheUser() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
+        TransactionCheckScheduler checks = transactionCheckScheduler();
         leader.user = "shop";
-        sendHalf("a");
+        sendHalfMessage("a");
         leader.user = "";
-        sendHalf("b");
+        sendHalfMessage("b");
         advanceTime(7_000);
 
-        ClientReport.Builder elsewhere = report(List.of("bills"), List.of());
+        ClientReport.Builder elsewhere = clientReport(List.of("bills"), List.of());
         elsewhere.addProducersBuilder().setTopic("bills").addUsers("neighbour");
         assertThat(dueTransactionChecks(checks, elsewhere))
                 .extracting(ProducerQuestion::getUser)
                 .as("of a client without an access key")
                 .containsExactly("");
         advanceTime(1);
-        ClientReport.Builder here = report(List.of("bills"), List.of());
+        ClientReport.Builder here = clientReport(List.of("bills"), List.of());
         here.addProducersBuilder().setTopic("bills").addUsers("neighbour").addUsers("shop");
         assertThat(dueTransactionChecks(checks, here))
                 .extracting(ProducerQuestion::getUser)
@@ -395,14 +395,14 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void openTransactionsTriggerStatusChecksToProducers() throws InvalidProtocolBufferException {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
-        String id = sendHalf("a");
+        TransactionCheckScheduler checks = transactionCheckScheduler();
+        String id = sendHalfMessage("a");
         long begin = leader.nowMillis.get();
         List<Long> asked = new ArrayList<>();
         List<Long> numbers = List.of();
         for (int second = 0; second < 3600; second++) {
-            List<ProducerQuestion> questions = dueTransactionChecks(checks, report(List.of("bills"), numbers));
-            numbers = tickets(questions);
+            List<ProducerQuestion> questions = dueTransactionChecks(checks, clientReport(List.of("bills"), numbers));
+            numbers = ticketsOfTransactionChecks(questions);
             for (ProducerQuestion question : questions) {
                 asked.add(leader.nowMillis.get() - begin);
                 assertThat(question.getTopic()).isEqualTo("bills");
@@ -418,7 +418,8 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(asked.get(0)).isEqualTo(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         assertThat(asked.get(1) - asked.get(0))
                 .isBetween(TransactionCheckScheduler.INTERVAL_MILLIS, TransactionCheckScheduler.INTERVAL_MILLIS + 1000);
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes()).isZero();
+        assertThat(memory.accountFor(Category.PRODUCER_QUESTIONS).categoryBytes())
+                .isZero();
         assertThat(endTransaction(id, COMMIT)).isEqualTo(Code.OK);
     }
 
@@ -426,29 +427,29 @@ class DelayedMessagesTest implements LeadershipView {
         return halfMessage(id).putUserProperties(TransactionCheckImmunity.PROPERTY, seconds);
     }
 
-    private static Message checkedMessage(ProducerQuestion question) {
+    private static Message messageInTransactionCheck(ProducerQuestion question) {
         return parse(TelemetryCommand.parser(), question.getCommand())
                 .getRecoverOrphanedTransactionCommand()
                 .getMessage();
     }
 
     @Test
-    void firstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
+    void firstTransactionCheckHonorsTheCheckImmunityTimeAcrossFailover() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
-        long ticket = RecallHandle.decode(sendHalf(halfMessageWithCheckImmunity("property", "100")))
+        TransactionCheckScheduler checks = transactionCheckScheduler();
+        long ticket = RecallHandle.decode(sendHalfMessage(halfMessageWithCheckImmunity("property", "100")))
                 .orElseThrow()
-                .ticket();
+                .delayedMessageTicket();
         Message.Builder withField = halfMessage("field");
         withField
                 .getSystemPropertiesBuilder()
                 .getOrphanedTransactionRecoveryDurationBuilder()
                 .setSeconds(45);
-        sendHalf(withField);
-        sendHalf(halfMessageWithCheckImmunity("shorter", "1"));
-        sendHalf(halfMessageWithCheckImmunity("negative", "-1"));
-        sendHalf(halfMessageWithCheckImmunity("no number", "soon"));
-        sendHalf(halfMessageWithCheckImmunity("huge", Long.toString(Long.MAX_VALUE)));
+        sendHalfMessage(withField);
+        sendHalfMessage(halfMessageWithCheckImmunity("shorter", "1"));
+        sendHalfMessage(halfMessageWithCheckImmunity("negative", "-1"));
+        sendHalfMessage(halfMessageWithCheckImmunity("no number", "soon"));
+        sendHalfMessage(halfMessageWithCheckImmunity("huge", Long.toString(Long.MAX_VALUE)));
         assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(100_000);
 
         Map<String, Integer> firstSeconds = new HashMap<>();
@@ -458,13 +459,16 @@ class DelayedMessagesTest implements LeadershipView {
             if (second == 40) {
                 term++;
             }
-            List<ProducerQuestion> questions = dueTransactionChecks(checks, report(List.of("bills"), asked));
-            asked = tickets(questions);
+            List<ProducerQuestion> questions = dueTransactionChecks(checks, clientReport(List.of("bills"), asked));
+            asked = ticketsOfTransactionChecks(questions);
             for (ProducerQuestion question : questions) {
                 firstSeconds.putIfAbsent(
-                        checkedMessage(question).getSystemProperties().getMessageId(), second);
+                        messageInTransactionCheck(question)
+                                .getSystemProperties()
+                                .getMessageId(),
+                        second);
                 if (question.getNumber() == ticket) {
-                    counts.add(checkedMessage(question)
+                    counts.add(messageInTransactionCheck(question)
                             .getUserPropertiesOrThrow(TransactionCheckScheduler.CHECK_COUNT_PROPERTY));
                 }
             }
@@ -477,42 +481,45 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void transactionThatEndsDuringItsImmunityFreesItsMemory() {
+    void transactionEndedWithinTheCheckImmunityTimeFreesMemory() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
-        String id = sendHalf(halfMessageWithCheckImmunity("a", "900"));
+        TransactionCheckScheduler checks = transactionCheckScheduler();
+        String id = sendHalfMessage(halfMessageWithCheckImmunity("a", "900"));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
-        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of())))
                 .isEmpty();
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes()).isPositive();
+        assertThat(memory.accountFor(Category.PRODUCER_QUESTIONS).categoryBytes())
+                .isPositive();
 
         assertThat(endTransaction(id, COMMIT)).isEqualTo(Code.OK);
         advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
 
-        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of())))
                 .isEmpty();
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes()).isZero();
+        assertThat(memory.accountFor(Category.PRODUCER_QUESTIONS).categoryBytes())
+                .isZero();
     }
 
     @Test
-    void manyImmuneTransactionsTakeBoundedMemoryAndDelayNoOtherTopic() {
+    void transactionsInCheckImmunityUseBoundedMemoryAndDoNotDelayOtherTopics() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
+        TransactionCheckScheduler checks = transactionCheckScheduler();
         int count = TransactionCheckTracker.IMMUNE_TRANSACTIONS_MAX + 10;
         SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
         for (int i = 0; i < count; i++) {
             many.addMessages(halfMessageWithCheckImmunity("m" + i, "20"));
         }
         assertOk(leader.send(many.build()).getStatus());
-        sendHalf(halfMessage("other").setTopic(resource("others")));
+        sendHalfMessage(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         List<String> topics = List.of("bills", "others");
 
-        assertThat(dueTransactionChecks(checks, report(topics, List.of()))).isEmpty();
-        assertThat(dueTransactionChecks(checks, report(topics, List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(topics, List.of())))
+                .isEmpty();
+        assertThat(dueTransactionChecks(checks, clientReport(topics, List.of())))
                 .extracting(ProducerQuestion::getTopic)
                 .containsExactly("others");
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes())
+        assertThat(memory.accountFor(Category.PRODUCER_QUESTIONS).categoryBytes())
                 .isEqualTo((TransactionCheckTracker.IMMUNE_TRANSACTIONS_MAX + 1L)
                         * TransactionCheckTracker.BYTES_PER_TRANSACTION);
 
@@ -520,7 +527,7 @@ class DelayedMessagesTest implements LeadershipView {
         List<Long> all = new ArrayList<>();
         List<Long> asked = List.of();
         do {
-            asked = tickets(dueTransactionChecks(checks, report(List.of("bills"), asked)));
+            asked = ticketsOfTransactionChecks(dueTransactionChecks(checks, clientReport(List.of("bills"), asked)));
             all.addAll(asked);
         } while (!asked.isEmpty());
         assertThat(all).hasSize(count).doesNotHaveDuplicates();
@@ -529,18 +536,18 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void openTransactionsOfOneUserDelayNoCheckOfAnother() {
         raiseFeatureLevel();
-        LeaderMemoryBudget.Account account = memory.of(Category.PRODUCER_QUESTIONS);
+        LeaderMemoryBudget.Account account = memory.accountFor(Category.PRODUCER_QUESTIONS);
         account.forceReserve(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.BYTES_PER_TRANSACTION);
-        TransactionCheckScheduler checks = checkScheduler();
+        TransactionCheckScheduler checks = transactionCheckScheduler();
         leader.user = "greedy";
         for (int i = 0; i < 20; i++) {
-            sendHalf("m" + i);
+            sendHalfMessage("m" + i);
         }
         leader.user = "modest";
-        sendHalf(halfMessage("other").setTopic(resource("others")));
+        sendHalfMessage(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
-        assertThat(dueTransactionChecks(checks, report(List.of("bills", "others"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills", "others"), List.of())))
                 .extracting(ProducerQuestion::getUser)
                 .containsExactly("greedy", "greedy", "greedy", "greedy", "greedy", "modest");
     }
@@ -548,29 +555,29 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void onlyDeliveredTransactionChecksAreCounted() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
-        sendHalf("a");
+        TransactionCheckScheduler checks = transactionCheckScheduler();
+        sendHalfMessage("a");
         advanceTime(Duration.ofMinutes(20).toMillis());
-        assertThat(dueTransactionChecks(checks, report(List.of("others"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("others"), List.of())))
                 .isEmpty();
-        List<ProducerQuestion> given = dueTransactionChecks(checks, report(List.of("bills"), List.of()));
+        List<ProducerQuestion> given = dueTransactionChecks(checks, clientReport(List.of("bills"), List.of()));
         assertThat(given)
                 .as("its producers were away for longer than all questions take")
                 .hasSize(1);
         long ticket = given.get(0).getNumber();
         assertThat(checks.checkCount(pendingMessage(ticket))).isZero();
-        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of())))
                 .as("another replica has it")
                 .isEmpty();
 
         advanceTime(10_000);
-        assertThat(tickets(dueTransactionChecks(checks, report(List.of("bills"), List.of()))))
+        assertThat(ticketsOfTransactionChecks(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of()))))
                 .as("that one has died, or its producer did not read")
                 .containsExactly(ticket);
         assertThat(checks.checkCount(pendingMessage(ticket))).isZero();
-        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of(ticket))))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of(ticket))))
                 .isEmpty();
-        dueTransactionChecks(checks, report(List.of(), List.of(ticket)));
+        dueTransactionChecks(checks, clientReport(List.of(), List.of(ticket)));
         assertThat(checks.checkCount(pendingMessage(ticket))).as("told twice").isEqualTo(1);
         assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(TransactionCheckScheduler.INTERVAL_MILLIS);
     }
@@ -580,19 +587,19 @@ class DelayedMessagesTest implements LeadershipView {
     void everyTransactionIsCheckedDespiteLowMemory() {
         raiseFeatureLevel();
         int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.BYTES_PER_TRANSACTION);
-        memory.of(Category.PRODUCER_QUESTIONS)
+        memory.accountFor(Category.PRODUCER_QUESTIONS)
                 .forceReserve((room - 10L) * TransactionCheckTracker.BYTES_PER_TRANSACTION);
-        TransactionCheckScheduler checks = checkScheduler();
+        TransactionCheckScheduler checks = transactionCheckScheduler();
         Map<Long, String> open = new HashMap<>();
         for (int i = 0; i < 50; i++) {
-            String id = sendHalf("m" + i);
-            open.put(RecallHandle.decode(id).orElseThrow().ticket(), id);
+            String id = sendHalfMessage("m" + i);
+            open.put(RecallHandle.decode(id).orElseThrow().delayedMessageTicket(), id);
         }
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
         List<Long> numbers = List.of();
         for (int i = 0; i < 100 && !open.isEmpty(); i++) {
-            numbers = tickets(dueTransactionChecks(checks, report(List.of("bills"), numbers)));
+            numbers = ticketsOfTransactionChecks(dueTransactionChecks(checks, clientReport(List.of("bills"), numbers)));
             assertThat(numbers).hasSizeLessThanOrEqualTo(10);
             numbers.forEach(ticket -> endTransaction(String.valueOf(open.remove(ticket)), COMMIT));
             advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
@@ -604,16 +611,16 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void manyChecksAreSplitIntoBoundedResponses() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
+        TransactionCheckScheduler checks = transactionCheckScheduler();
         for (int i = 0; i < 2500; i++) {
-            sendHalf("m" + i);
+            sendHalfMessage("m" + i);
         }
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
         List<Integer> sizes = new ArrayList<>();
         List<Long> numbers = List.of();
         do {
-            numbers = tickets(dueTransactionChecks(checks, report(List.of("bills"), numbers)));
+            numbers = ticketsOfTransactionChecks(dueTransactionChecks(checks, clientReport(List.of("bills"), numbers)));
             sizes.add(numbers.size());
         } while (!numbers.isEmpty());
 
@@ -622,7 +629,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** A replica that was started while it was cut off does not know that its clock is hours ahead. */
     @Test
-    void newLeaderWaitsABoundedTimeForItsClockCheck() {
+    void newLeaderPostponesDeliveryUntilClockVerificationOrATimeout() {
         raiseFeatureLevel();
         sendAndGetRecallHandle("a", 10_000);
         clockVerified = false;
@@ -645,16 +652,16 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void newLeaderChecksTransactionsImmediately() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
-        sendHalf("a");
+        TransactionCheckScheduler checks = transactionCheckScheduler();
+        sendHalfMessage("a");
         isLeader = false;
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS + 3000);
-        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of())))
                 .isEmpty();
 
         isLeader = true;
         term++;
-        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+        assertThat(dueTransactionChecks(checks, clientReport(List.of("bills"), List.of())))
                 .hasSize(1);
     }
 
@@ -662,8 +669,8 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void olderReplicaStillGetsTransactionChecks() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checkScheduler();
-        sendHalf("a");
+        TransactionCheckScheduler checks = transactionCheckScheduler();
+        sendHalfMessage("a");
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
         assertThat(dueTransactionChecks(checks, ClientReport.newBuilder())).hasSize(1);
@@ -801,14 +808,14 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** Its time was over at the first try, and the clock of the next leader is behind. */
     @Test
-    void queuedMessageRetriedAsDelayedDoesNotGetItsOffsetAsAPendingMessageId() {
+    void retriedSendOfAnAlreadyEnqueuedMessageCannotBeRecalled() {
         raiseFeatureLevel();
         sendAndGetRecallHandle("a", -1);
         sendAndGetRecallHandle("b", -1);
 
         assertThat(RecallHandle.decode(sendAndGetRecallHandle("b", 5000))
                         .orElseThrow()
-                        .ticket())
+                        .delayedMessageTicket())
                 .isZero();
         assertThat(recall(sendAndGetRecallHandle("b", 5000)).getStatus().getCode())
                 .isEqualTo(Code.NOT_FOUND);
@@ -817,7 +824,7 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void delayedMessageRetriedWhenDueDoesNotGetItsPendingMessageIdAsAnOffset() {
+    void delayedSendRetriedAfterItsDueTimeIsDeduplicatedWithAValidOffset() {
         raiseFeatureLevel();
         sendAndGetRecallHandle("a", 5000);
         advanceTime(6000);
@@ -875,9 +882,9 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void outcomeOfATransactionRolledBackAfterDaysAlsoExpires() {
+    void rollbackRecordOfADaysOldTransactionExpires() {
         raiseFeatureLevel();
-        String id = sendHalf("a");
+        String id = sendHalfMessage("a");
         leader.nowMillis.addAndGet(Duration.ofDays(2).toMillis());
         advanceTime(2000);
 
@@ -893,11 +900,11 @@ class DelayedMessagesTest implements LeadershipView {
         raiseFeatureLevel();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         sendAndGetRecallHandle("a", 100);
-        String transaction = sendHalf("b");
+        String transaction = sendHalfMessage("b");
         long lastMissing = leader.raft.status().lastIndex();
         sendAndGetRecallHandle("c", 200);
         leader.raft.makeUnreadableUpTo(lastMissing);
-        TransactionCheckScheduler checks = checkScheduler();
+        TransactionCheckScheduler checks = transactionCheckScheduler();
         ClientReport.Builder report = ClientReport.newBuilder();
 
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
@@ -917,7 +924,7 @@ class DelayedMessagesTest implements LeadershipView {
     void unreadableMessagesBlockNeitherDeliveriesNorChecks() {
         raiseFeatureLevel();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-        sendHalf("lost");
+        sendHalfMessage("lost");
         long now = leader.nowMillis.get();
         long[] times = new long[33_000];
         Arrays.fill(times, now + TransactionCheckScheduler.FIRST_CHECK_MILLIS - 1);
@@ -925,11 +932,11 @@ class DelayedMessagesTest implements LeadershipView {
                 CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, times), now, 1));
         leader.raft.makeUnreadableUpTo(leader.commit(new StorePendingBatch(now, "", "bills", batch)));
         sendAndGetRecallHandle("a", TransactionCheckScheduler.FIRST_CHECK_MILLIS);
-        sendHalf("b");
+        sendHalfMessage("b");
 
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         assertThat(deliveredIds()).containsExactly("a");
-        assertThat(dueTransactionChecks(checkScheduler(), ClientReport.newBuilder()))
+        assertThat(dueTransactionChecks(transactionCheckScheduler(), ClientReport.newBuilder()))
                 .hasSize(1);
 
         leader.raft.makeUnreadableUpTo(0);

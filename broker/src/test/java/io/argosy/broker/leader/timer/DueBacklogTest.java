@@ -30,12 +30,12 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     private static final int MESSAGES_PER_ENTRY = 8;
     private static final int MESSAGES = ENTRIES * MESSAGES_PER_ENTRY;
     private static final int BODY_BYTES = 3 << 10;
-    private static final long COMMIT_MILLIS = 10;
+    private static final long COMMIT_LATENCY_MILLIS = 10;
 
     private record Task(long atMillis, Runnable action) {}
 
     private final List<Task> tasks = new ArrayList<>();
-    private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore()));
+    private final LeaderFixture leader = new LeaderFixture(scanCountingStore(new InMemoryStateStore()));
     private long rowsScanned;
     private boolean producersActive;
     private long sendCount;
@@ -56,15 +56,15 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
         producersActive = true;
 
         long first = commitAndCountReleasedMessages();
-        assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
+        assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.IN_FLIGHT_BYTES_DURING_SENDS_MAX);
 
-        advanceTime(COMMIT_MILLIS - 1);
+        advanceTime(COMMIT_LATENCY_MILLIS - 1);
         assertThat(enqueuedCount()).as("during the pause").isEqualTo(first);
         assertThat(commitAndCountReleasedMessages() * BODY_BYTES)
-                .isBetween(1L << 20, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
+                .isBetween(1L << 20, DelayedDeliveryPacer.IN_FLIGHT_BYTES_DURING_SENDS_MAX);
 
         producersActive = false;
-        advanceTime(DelayedDeliveryPacer.IDLE_MILLIS);
+        advanceTime(DelayedDeliveryPacer.PRODUCER_IDLE_MILLIS);
         assertThat(enqueuedCount()).isEqualTo(MESSAGES);
     }
 
@@ -82,15 +82,15 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     }
 
     @Test
-    void pauseEndsWhenTheClockIsSetBack() {
+    void deliveryThrottlePauseEndsWhenTheClockJumpsBackward() {
         DelayedDeliveryPacer pacer = new DelayedDeliveryPacer(() -> ++sendCount);
-        pacer.onProposed(1, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
+        pacer.onProposed(1, DelayedDeliveryPacer.IN_FLIGHT_BYTES_DURING_SENDS_MAX);
         assertThat(pacer.freeBytes(100_000)).isZero();
-        pacer.onCompleted(1, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
+        pacer.onCompleted(1, DelayedDeliveryPacer.IN_FLIGHT_BYTES_DURING_SENDS_MAX);
 
         assertThat(pacer.freeBytes(101_000)).isZero();
         assertThat(pacer.pauseMillis(101_000)).isEqualTo(DelayedDeliveryPacer.PAUSE_MILLIS_MAX);
-        assertThat(pacer.freeBytes(50_000)).isEqualTo(DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
+        assertThat(pacer.freeBytes(50_000)).isEqualTo(DelayedDeliveryPacer.IN_FLIGHT_BYTES_DURING_SENDS_MAX);
     }
 
     /** All messages are due in one millisecond. */
@@ -123,11 +123,11 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
         rowsScanned = 0;
     }
 
-    /** Lets a millisecond pass, and commits what was proposed in it after {@link #COMMIT_MILLIS}. */
+    /** Lets a millisecond pass, and commits what was proposed in it after {@link #COMMIT_LATENCY_MILLIS}. */
     private long commitAndCountReleasedMessages() {
         long before = enqueuedCount();
         leader.raft.pauseCommits();
-        advanceTime(1 + COMMIT_MILLIS);
+        advanceTime(1 + COMMIT_LATENCY_MILLIS);
         leader.raft.resumeCommits();
         return enqueuedCount() - before;
     }
@@ -137,7 +137,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     }
 
     @SuppressWarnings("unchecked") // The last argument of scan is its visitor.
-    private StateStore countingStore(StateStore store) {
+    private StateStore scanCountingStore(StateStore store) {
         return (StateStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("scan")) {

@@ -46,17 +46,17 @@ final class FeatureLevelUpgraderTest {
     private final AtomicLong nowNanos = new AtomicLong(-5);
     private final Map<Integer, Integer> supportedLevels = new HashMap<>();
     private boolean groupHasTopics = true;
-    private FeatureLevelHold hold;
+    private FeatureLevelHold upgradeHold;
     private FeatureLevelUpgrader upgrader;
 
     @BeforeEach
     void start() throws IOException {
-        hold = FeatureLevelHold.open(directory);
+        upgradeHold = FeatureLevelHold.open(directory);
         upgrader = new FeatureLevelUpgrader(
                 raft,
                 new CommandProposer(raft, machine::result),
                 level,
-                hold,
+                upgradeHold,
                 () -> groupHasTopics,
                 () -> Instant.EPOCH,
                 nowNanos::get);
@@ -76,11 +76,11 @@ final class FeatureLevelUpgraderTest {
     private void advanceTime(Duration time) {
         for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(ONE_SECOND)) {
             nowNanos.addAndGet(ONE_SECOND.toNanos());
-            upgrader.pollAndUpgradeIfDue(this::queryLevel);
+            upgrader.pollAndUpgradeIfDue(this::querySupportedFeatureLevel);
         }
     }
 
-    private CompletableFuture<Integer> queryLevel(ReplicaId member) {
+    private CompletableFuture<Integer> querySupportedFeatureLevel(ReplicaId member) {
         return Optional.ofNullable(supportedLevels.get(member.value()))
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(() -> CompletableFuture.failedFuture(new IOException("silent")));
@@ -175,12 +175,12 @@ final class FeatureLevelUpgraderTest {
 
     @Test
     void singleReplicaCanPinTheFeatureLevelAcrossARestart() throws IOException {
-        hold.capLevel(OLD_LEVEL);
+        upgradeHold.capLevel(OLD_LEVEL);
         advanceTime(Duration.ofMinutes(11));
         assertThat(level.current()).isEqualTo(OLD_LEVEL);
         assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(OLD_LEVEL);
 
-        hold.capLevel(NEW_LEVEL);
+        upgradeHold.capLevel(NEW_LEVEL);
 
         assertThat(raiseLevelManually()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
         assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(NEW_LEVEL);

@@ -89,7 +89,8 @@ class MessageSearchTest {
     /** Keys of messages that wait, which is what a scan of their family visits. */
     private final AtomicLong scannedKeyCount = new AtomicLong();
 
-    private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore(), scannedKeyCount));
+    private final LeaderFixture leader =
+            new LeaderFixture(scanCountingStore(new InMemoryStateStore(), scannedKeyCount));
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
@@ -104,7 +105,7 @@ class MessageSearchTest {
         }
     }
 
-    private static StateStore countingStore(StateStore store, AtomicLong visited) {
+    private static StateStore scanCountingStore(StateStore store, AtomicLong visited) {
         return (StateStore) Proxy.newProxyInstance(
                 StateStore.class.getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
                     if (!method.getName().startsWith("scan") || arguments[0] != StateStore.Family.META) {
@@ -203,7 +204,7 @@ class MessageSearchTest {
         var header = new HeaderFields(
                 queueId, 7, first + 1, bornMillis, MessageIdFormatter.toMessageIdSeconds(bornMillis), first);
         byte[] batch = builder.seal(header).toByteBuffer().array();
-        CompactBatch.stampHeader(batch, 0, leader.nowMillis.get(), topicId(topic));
+        CompactBatch.writeTimestampAndTopicId(batch, 0, leader.nowMillis.get(), topicId(topic));
         return CompactBatch.of(ByteBuffer.wrap(batch));
     }
 
@@ -223,7 +224,7 @@ class MessageSearchTest {
             MessageSearch.Page page = search().find(query(topic, key, newestFirst, limit, next));
             assertThat(page.messages()).hasSizeLessThanOrEqualTo(limit);
             page.messages().forEach(message -> found.add(idOf(message)));
-            next = page.nextToken();
+            next = page.nextPageToken();
         } while (!next.isEmpty());
         return found;
     }
@@ -239,7 +240,7 @@ class MessageSearchTest {
                 .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(leader.nowMillis.get() / 1000 + 3600));
         assertThat(send("orders", id(4), "k", delayed)).isEqualTo(Code.OK);
         sendToManyQueues("orders", 5, List.of("k", "k", "other", "k"));
-        TrimFixture.saveAndTrimAll(leader);
+        TrimFixture.saveMessagesAndTrimWholeLog(leader);
         send("orders", 9, "k");
         List<String> expected = IntStream.of(0, 1, 3, 4, 5, 6, 8, 9)
                 .mapToObj(MessageSearchTest::id)
@@ -454,7 +455,7 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         send("orders", 1, "4711");
-        GroupQueueKey billing = openQueue();
+        GroupQueueKey billing = startGroupProgressInQueue();
         GroupQueueKey audit = new GroupQueueKey("audit", topicId("orders"), billing.queueId());
         commitConsumerProgress(audit, new ProgressChange.Opened(0));
         long now = leader.nowMillis.get();
@@ -484,7 +485,7 @@ class MessageSearchTest {
     }
 
     /** Of the group "billing", which has the only message. */
-    private GroupQueueKey openQueue() {
+    private GroupQueueKey startGroupProgressInQueue() {
         MessageSearchHit found = search().find(queryById(id(1))).messages().get(0);
         GroupQueueKey queue = new GroupQueueKey("billing", found.topicId(), found.queueId());
         commitConsumerProgress(queue, new ProgressChange.Opened(0));
@@ -497,7 +498,7 @@ class MessageSearchTest {
     void commitTimeIsNotInferredFromALaterDelivery(long afterMillis, boolean known) {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
-        GroupQueueKey billing = openQueue();
+        GroupQueueKey billing = startGroupProgressInQueue();
         long taken = leader.nowMillis.addAndGet(afterMillis);
         commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
 
@@ -510,7 +511,7 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
-        GroupQueueKey billing = openQueue();
+        GroupQueueKey billing = startGroupProgressInQueue();
         long now = leader.nowMillis.get();
         for (int attempt = 1; attempt <= 2; attempt++) {
             Lease rejected = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
@@ -533,7 +534,7 @@ class MessageSearchTest {
                     .extracting(
                             MessageHistory.Event::failure,
                             MessageHistory.Event::lastAttempt,
-                            MessageHistory.Event::untilMillis)
+                            MessageHistory.Event::dueOrVisibleAtMillis)
                     .containsExactly(tuple("failure 1", false, now + 100), tuple("failure 2", true, 0L));
         }
     }
@@ -593,7 +594,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void pendingMessagesAfterADuplicateAreNotConfused() {
+    void pendingMessagesBatchedWithDuplicatesKeepTheirOwnHistories() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 0, "first");
         storePending(leader, 1, 4);
@@ -629,7 +630,7 @@ class MessageSearchTest {
 
         assertThat(eventTypes(batch.messageId(1))).containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
         assertThat(history(batch.messageId(2)).events())
-                .extracting(MessageHistory.Event::type, MessageHistory.Event::millis)
+                .extracting(MessageHistory.Event::type, MessageHistory.Event::timestampMillis)
                 .containsExactly(tuple(EventType.WAITS_FOR_COMMIT, now), tuple(EventType.COMMITTED, now + 5));
         assertThat(search().find(query("bills", "key2", true, 9, "")).messages())
                 .singleElement()
@@ -655,9 +656,9 @@ class MessageSearchTest {
         MessageFilter oldest = MessageFilter.ofSql("number = '0000'");
         MessageSearch.Page page = search().find(withFilter(query, oldest, ""));
         for (int pages = 1; page.messages().isEmpty(); pages++) {
-            assertThat(page.nextToken()).isNotEmpty();
+            assertThat(page.nextPageToken()).isNotEmpty();
             assertThat(pages).isLessThan(sent.size());
-            page = search().find(withFilter(query, oldest, page.nextToken()));
+            page = search().find(withFilter(query, oldest, page.nextPageToken()));
         }
         assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(0));
     }
@@ -674,7 +675,7 @@ class MessageSearchTest {
     }
 
     /** The log ends with the entry that moves all that waits into the state. */
-    private void copyPendingAndTrim() {
+    private void copyPendingToStoreAndTrim() {
         long last = leader.raft.status().lastIndex();
         List<CopyPendingToStore.Message> kept = new ArrayList<>();
         leader.pendingTable.scanMessagesInLog(0, Long.MAX_VALUE, message -> {
@@ -697,7 +698,7 @@ class MessageSearchTest {
         assertThat(searchAllPages("orders", "other", true, 9)).isEmpty();
         assertThat(scannedKeyCount).as("the log has all").hasValue(0);
 
-        copyPendingAndTrim();
+        copyPendingToStoreAndTrim();
         AtomicLong now = new AtomicLong();
         nanoClock = () -> now.addAndGet(Duration.ofSeconds(3).toNanos());
         for (boolean newestFirst : new boolean[] {true, false}) {
@@ -716,7 +717,7 @@ class MessageSearchTest {
         for (int i = 0; i < 3; i++) {
             sendDelayed(i, 3 - i);
         }
-        copyPendingAndTrim();
+        copyPendingToStoreAndTrim();
         send("orders", 3, "later");
 
         assertThat(search().find(queryById(id(1))).messages())
@@ -783,8 +784,8 @@ class MessageSearchTest {
         for (String key : List.of("", "k")) {
             MessageSearch.Page page = search().find(query("orders", key, false, 9, ahead));
             assertThat(page.messages()).isEmpty();
-            assertThat(page.nextToken()).isEmpty();
-            assertThat(page.endToken()).isEqualTo(ahead);
+            assertThat(page.nextPageToken()).isEmpty();
+            assertThat(page.logEndPageToken()).isEqualTo(ahead);
             assertThat(search().find(query("orders", key, true, 9, ahead)).messages())
                     .hasSize(1);
         }
@@ -838,7 +839,7 @@ class MessageSearchTest {
         send("letters", 9, "k");
         send("orders", 1, "4711");
         int topicId = topicId("orders");
-        GroupQueueKey billing = openQueue();
+        GroupQueueKey billing = startGroupProgressInQueue();
         long now = leader.nowMillis.get();
         Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
 

@@ -39,28 +39,29 @@ class AdminPermissionInterceptorTest {
     void unknownTopicRequiresClusterManagePermission() throws IOException {
         String handle = new RecallHandle("g1", 7, 1, 1, "id").encode();
 
-        assertThat(rejections("clerk", handle))
+        assertThat(recallAndCollectRejections("clerk", handle))
                 .singleElement()
                 .satisfies(rejection -> assertThat(rejection.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED))
                 .satisfies(rejection ->
                         assertThat(rejection.getDescription()).contains("lacks the permission to manage cluster"));
-        assertThat(rejections("keeper", handle)).isEmpty();
+        assertThat(recallAndCollectRejections("keeper", handle)).isEmpty();
     }
 
     @Test
-    void handleOfAnotherBrokerGroupIsRejectedByItsHandler() throws IOException {
-        assertThat(rejections("clerk", "no handle")).isEmpty();
-        assertThat(rejections("clerk", new RecallHandle("g2", 7, 1, 1, "id").encode()))
+    void malformedOrForeignRecallHandleIsPassedThroughToTheHandler() throws IOException {
+        assertThat(recallAndCollectRejections("clerk", "no handle")).isEmpty();
+        assertThat(recallAndCollectRejections("clerk", new RecallHandle("g2", 7, 1, 1, "id").encode()))
                 .isEmpty();
     }
 
-    private List<Status> rejections(String user, String handle) throws IOException {
+    private List<Status> recallAndCollectRejections(String user, String handle) throws IOException {
         try (AdminDependencyStubs parts = new AdminDependencyStubs(directory)) {
-            return rejections(new AdminPermissionInterceptor(parts.rpcTable()), user, handle);
+            return recallAndCollectRejections(new AdminPermissionInterceptor(parts.rpcTable()), user, handle);
         }
     }
 
-    private static List<Status> rejections(AdminPermissionInterceptor gate, String user, String handle) {
+    private static List<Status> recallAndCollectRejections(
+            AdminPermissionInterceptor gate, String user, String handle) {
         List<Status> rejections = new ArrayList<>();
         ServerCall<RecallTimerRequest, RecallTimerResponse> call = new ServerCall<>() {
             @Override

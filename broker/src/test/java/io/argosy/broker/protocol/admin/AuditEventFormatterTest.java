@@ -47,7 +47,7 @@ class AuditEventFormatterTest {
     }
 
     private <Q> Optional<AuditEventFormatter.AuditText> format(MethodDescriptor<Q, ?> method, Q request) {
-        return formatter.of(rpcTable.policyOf(method).audit(), request);
+        return formatter.toAuditText(rpcTable.policyOf(method).audit(), request);
     }
 
     /** The service cannot be built without one. */

@@ -28,7 +28,7 @@ final class PendingMessageCounterTest {
     private static final long HOUR_MILLIS = 3_600_000;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final PendingMessageCounter counts = new PendingMessageCounter(leader.pendingTable, 1);
+    private final PendingMessageCounter counter = new PendingMessageCounter(leader.pendingTable, 1);
 
     @BeforeEach
     void enableFeatures() {
@@ -42,11 +42,11 @@ final class PendingMessageCounterTest {
         AtomicInteger counted = new AtomicInteger();
 
         Accuracy accuracy =
-                counts.countPerBucket(leader.nowMillis.get(), HOUR_MILLIS, 2, span -> counted.incrementAndGet());
+                counter.countPerBucket(leader.nowMillis.get(), HOUR_MILLIS, 2, span -> counted.incrementAndGet());
 
         assertThat(counted).hasValue(expected);
         assertThat(accuracy).isEqualTo(expectedAccuracy);
-        assertThat(counts.accuracyWarning(accuracy, counts.countDelayed()).contains("may be too low"))
+        assertThat(counter.accuracyWarning(accuracy, counter.countDelayed()).contains("may be too low"))
                 .isEqualTo(sent > expected);
     }
 
@@ -54,14 +54,14 @@ final class PendingMessageCounterTest {
     void totalIsAnUpperBoundWhenHalfMessagesExceedTheRowBudget() {
         send(3, MessageType.DELAY);
         send(20, MessageType.TRANSACTION);
-        assertThat(counts.countDelayed()).isEqualTo(new DelayedCount(3, false));
-        assertThat(counts.accuracyWarning(Accuracy.EXACT, counts.countDelayed()))
+        assertThat(counter.countDelayed()).isEqualTo(new DelayedCount(3, false));
+        assertThat(counter.accuracyWarning(Accuracy.EXACT, counter.countDelayed()))
                 .isEmpty();
 
         send(2, MessageType.TRANSACTION);
 
-        assertThat(counts.countDelayed()).isEqualTo(new DelayedCount(5, true));
-        assertThat(counts.accuracyWarning(Accuracy.EXACT, counts.countDelayed()))
+        assertThat(counter.countDelayed()).isEqualTo(new DelayedCount(5, true));
+        assertThat(counter.accuracyWarning(Accuracy.EXACT, counter.countDelayed()))
                 .contains("also includes some transactional messages");
     }
 

@@ -40,12 +40,12 @@ final class ReplicaStopReasonExchangeTest {
     void peersAreNotifiedAndTheStopContinuesIfNoneResponds() {
         List<StoppedReplica> told = new ArrayList<>();
 
-        assertThatCode(() -> exchange.announce(3, 65, "damaged")).doesNotThrowAnyException();
+        assertThatCode(() -> exchange.announceStopReason(3, 65, "damaged")).doesNotThrowAnyException();
         exchange.setBroadcaster(report -> {
             told.add(report);
             return CompletableFuture.failedFuture(new IllegalStateException("gone"));
         });
-        assertThatCode(() -> exchange.announce(3, 65, "damaged")).doesNotThrowAnyException();
+        assertThatCode(() -> exchange.announceStopReason(3, 65, "damaged")).doesNotThrowAnyException();
 
         assertThat(told)
                 .singleElement()

@@ -25,7 +25,7 @@ class UserSecretEncryptorTest {
             .setSecret(ByteString.copyFromUtf8("of-the-user"))
             .build();
 
-    private final UserSecretEncryptor secrets = new UserSecretEncryptor(CLUSTER);
+    private final UserSecretEncryptor encryptor = new UserSecretEncryptor(CLUSTER);
 
     private static AdminCaller operator(boolean isPrivate) {
         var permissions = AccessTable.ofPermissions(ClusterSettings.getDefaultInstance());
@@ -34,7 +34,7 @@ class UserSecretEncryptorTest {
 
     @Test
     void secretSentInPlaintextIsRejected() {
-        SealSecretResponse response = secrets.encrypt(REQUEST, operator(false));
+        SealSecretResponse response = encryptor.encrypt(REQUEST, operator(false));
 
         assertThat(response.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
         assertThat(response.getStatus().getMessage()).contains("--tls-ca FILE", "--tls ", "--tls-insecure");
@@ -43,8 +43,8 @@ class UserSecretEncryptorTest {
 
     @Test
     void serversCanDecryptTheEncryptedSecret() throws Exception {
-        SealSecretResponse first = secrets.encrypt(REQUEST, operator(true));
-        SealSecretResponse second = secrets.encrypt(
+        SealSecretResponse first = encryptor.encrypt(REQUEST, operator(true));
+        SealSecretResponse second = encryptor.encrypt(
                 REQUEST.toBuilder().addAllLockedKeys(first.getLockedKeyList()).build(), operator(true));
 
         assertThat(second.getLockedKeyList()).as("one key opens both").isEmpty();
@@ -56,7 +56,8 @@ class UserSecretEncryptorTest {
                             .build(),
                     CLUSTER);
             String date = "20261222T120000Z";
-            assertThat(table.identify(signature(date), date).isAuthenticated()).isTrue();
+            assertThat(table.identifyCaller(signature(date), date).isAuthenticated())
+                    .isTrue();
         }
     }
 
@@ -75,7 +76,7 @@ class UserSecretEncryptorTest {
                 .getLockedKey(0);
 
         SealSecretResponse response =
-                secrets.encrypt(REQUEST.toBuilder().addLockedKeys(foreign).build(), operator(true));
+                encryptor.encrypt(REQUEST.toBuilder().addLockedKeys(foreign).build(), operator(true));
 
         assertThat(response.getStatus().getMessage()).contains("argosy cluster rekey");
     }

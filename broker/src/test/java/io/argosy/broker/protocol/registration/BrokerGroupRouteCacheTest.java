@@ -59,7 +59,7 @@ final class BrokerGroupRouteCacheTest {
     private BrokerGroupRouteCache routeCache;
 
     /** Groups that register as programs do that know no hash. */
-    private final Set<String> legacyGroups = new HashSet<>();
+    private final Set<String> oldVersionBrokerGroups = new HashSet<>();
 
     @TempDir
     private Path dataDirectory;
@@ -68,7 +68,7 @@ final class BrokerGroupRouteCacheTest {
     void start() throws Exception {
         NettyServerBuilder builder =
                 PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         nameServer = builder.addService(new RoutesService(table)).build().start();
         routeCache = new BrokerGroupRouteCache(
                 "g2",
@@ -90,7 +90,7 @@ final class BrokerGroupRouteCacheTest {
     /** A request has one second, which the handshakes of a new connection can exceed on a busy machine. */
     private void connectToNameServer() {
         routeCache.refresh(() -> {});
-        await().until(() -> routeCache.possibleSettingsSources().isPresent());
+        await().until(() -> routeCache.possibleClusterSettingsSources().isPresent());
     }
 
     @AfterEach
@@ -116,7 +116,7 @@ final class BrokerGroupRouteCacheTest {
                                 .setClientPort(4711)
                                 .setAdminHost("127.0.0.1")
                                 .setAdminPort(4713)
-                                .setCreatesByHash(!legacyGroups.contains(group))
+                                .setCreatesByHash(!oldVersionBrokerGroups.contains(group))
                                 .build()),
                         version,
                         Stream.of(topics)
@@ -172,8 +172,8 @@ final class BrokerGroupRouteCacheTest {
 
     /** A new group need not wait for them: their admin ports may be out of its reach. */
     @Test
-    void groupsWithoutSettingsAreKnownFromNameServers() {
-        assertThat(routeCache.possibleSettingsSources())
+    void brokerGroupsWithoutSettingsAreNotListedAsSettingsSources() {
+        assertThat(routeCache.possibleClusterSettingsSources())
                 .as("no name server has answered")
                 .isEmpty();
         register("g1", new ClientNamespaces().namespacesProto(), 1, true);
@@ -181,15 +181,15 @@ final class BrokerGroupRouteCacheTest {
 
         routeCache.start();
 
-        await().untilAsserted(() -> assertThat(routeCache.possibleSettingsSources())
+        await().untilAsserted(() -> assertThat(routeCache.possibleClusterSettingsSources())
                 .hasValueSatisfying(groups -> assertThat(groups)
                         .singleElement()
                         .satisfies(group -> assertThat(group.name()).isEqualTo("g3"))));
         register("g3", new ClientNamespaces().namespacesProto(), 1, true);
-        await().untilAsserted(
-                        () -> assertThat(routeCache.possibleSettingsSources()).contains(List.of()));
+        await().untilAsserted(() ->
+                assertThat(routeCache.possibleClusterSettingsSources()).contains(List.of()));
         register("g1", SeparateNamespaces.newBuilder().setVersion(1).build(), 1, true);
-        await().untilAsserted(() -> assertThat(routeCache.possibleSettingsSources())
+        await().untilAsserted(() -> assertThat(routeCache.possibleClusterSettingsSources())
                 .hasValueSatisfying(groups -> assertThat(groups).hasSize(1)));
     }
 
@@ -212,7 +212,7 @@ final class BrokerGroupRouteCacheTest {
         register("g1", 1, true, "fifo-steps", "orders");
         assertThat(topicCreationError("fifo-steps")).isPresent();
 
-        table.expire(nowNanos + Duration.ofDays(2).toNanos());
+        table.removeExpiredReplicas(nowNanos + Duration.ofDays(2).toNanos());
         assertThat(topicCreationError("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
         restartBrokerAndNameServer();
 
@@ -235,7 +235,7 @@ final class BrokerGroupRouteCacheTest {
     }
 
     @Test
-    void consumersOfADeadBrokerGroupAreKnownOnceItsTopicsAreCreatedElsewhere() throws Exception {
+    void consumerGroupsOfATopicAreRememberedAfterItsBrokerGroupDies() throws Exception {
         connectToNameServer();
         register("g1", 1, true, "orders");
         for (int minutes = 0; minutes < 10; minutes++) {
@@ -245,7 +245,7 @@ final class BrokerGroupRouteCacheTest {
         assertThat(topicCreationError("orders")).isPresent();
         assertThat(routeCache.formerConsumerGroups("orders")).isEmpty();
 
-        table.expire(nowNanos + Duration.ofMinutes(3).toNanos());
+        table.removeExpiredReplicas(nowNanos + Duration.ofMinutes(3).toNanos());
 
         assertThat(topicCreationError("orders")).isEmpty();
         assertThat(routeCache.formerConsumerGroups("orders")).containsExactly("late");
@@ -259,26 +259,26 @@ final class BrokerGroupRouteCacheTest {
         ClusterRoutes routes = new ClusterRoutes(
                 new RouteSource() {
                     @Override
-                    public List<BrokerGroup> routedGroupNames() {
+                    public List<BrokerGroup> allBrokerGroups() {
                         return List.of(alone);
                     }
 
                     @Override
-                    public List<TopicQueues> placements(String topic) {
+                    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                         return List.of(new TopicQueues(alone, 1, List.of()));
                     }
                 },
                 routeCache);
-        assertThat(routes.placements("t").get(0).group().available()).isTrue();
+        assertThat(routes.queuesPerBrokerGroup("t").get(0).group().available()).isTrue();
 
         connectToNameServer();
         RouteTable.RegistrationSession session = register("g2", 1, true);
         topicCreationError("t");
-        assertThat(routes.routedGroupNames().get(0).available()).isTrue();
+        assertThat(routes.allBrokerGroups().get(0).available()).isTrue();
 
         session.onStreamClosed();
         topicCreationError("t");
-        assertThat(routes.placements("t").get(0).group().available()).isFalse();
+        assertThat(routes.queuesPerBrokerGroup("t").get(0).group().available()).isFalse();
     }
 
     /** One that routes send to the first of the two groups. */
@@ -293,7 +293,7 @@ final class BrokerGroupRouteCacheTest {
     }
 
     @Test
-    void unknownTopicsAreCreatedWhereRoutesSendTheirFirstMessage() throws Exception {
+    void topicIsAutoCreatedOnlyInTheBrokerGroupChosenByItsRoute() throws Exception {
         connectToNameServer();
         register("g0", 1, false);
         assertThat(topicCreationError(topicRoutedToFirstGroup("g0", "g2"))).isEmpty();
@@ -307,7 +307,7 @@ final class BrokerGroupRouteCacheTest {
 
     /** An older replica refuses the first message if a group with an earlier name creates topics. */
     @Test
-    void whileAnyReplicaIsOlderNameServersAndBrokersChooseTheFirstGroupByName() throws Exception {
+    void mixedVersionClusterCreatesTopicsInTheAlphabeticallyFirstBrokerGroup() throws Exception {
         connectToNameServer();
         RouteEncoder nameServerRoutes = new RouteEncoder(new RouteTableSource(table));
         String topic = topicRoutedToFirstGroup("g2", "g1");
@@ -316,18 +316,18 @@ final class BrokerGroupRouteCacheTest {
         register("g2", 1, true);
 
         for (String group : List.of("g0", "g1", "g2")) {
-            legacyGroups.add(group);
+            oldVersionBrokerGroups.add(group);
             register(group, 1, !group.equals("g0"));
-            assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
+            assertThat(nameServerRoutes.queuesPerBrokerGroup(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g1");
             assertThat(topicCreationError(topic))
                     .hasValueSatisfying(reason -> assertThat(reason).contains("broker group g1"));
             assertThat(routeCache.usesLegacyAutoCreate(1)).isEqualTo(group.equals("g2"));
 
-            legacyGroups.clear();
+            oldVersionBrokerGroups.clear();
             register(group, 1, !group.equals("g0"));
-            assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
+            assertThat(nameServerRoutes.queuesPerBrokerGroup(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g2");
             assertThat(topicCreationError(topic)).isEmpty();

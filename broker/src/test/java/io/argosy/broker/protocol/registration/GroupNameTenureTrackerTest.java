@@ -23,7 +23,7 @@ final class GroupNameTenureTrackerTest {
     private Instant wallClock = Instant.parse("2026-01-01T00:00:00Z");
 
     @Test
-    void nameTenureSurvivesAKill() {
+    void registrationAgeSurvivesACrash() {
         GroupNameTenureTracker held = open();
         assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isZero();
 
@@ -37,7 +37,7 @@ final class GroupNameTenureTrackerTest {
     }
 
     @Test
-    void wallClockJumpDoesNotExtendTenure() {
+    void wallClockJumpDoesNotIncreaseTheRegistrationAge() {
         GroupNameTenureTracker held = open();
         acceptRegistrationsFor(held, Duration.ofMinutes(10));
         wallClock = wallClock.minus(Duration.ofDays(400));
@@ -49,11 +49,11 @@ final class GroupNameTenureTrackerTest {
     }
 
     @Test
-    void tenureRestartsAfterADayOffline() {
+    void registrationAgeResetsAfterADayOffline() {
         GroupNameTenureTracker held = open();
         acceptRegistrationsFor(held, Duration.ofHours(2));
 
-        wallClock = wallClock.plus(GroupNameTenureTracker.CLAIM_EXPIRY);
+        wallClock = wallClock.plus(GroupNameTenureTracker.NAME_CLAIM_EXPIRY);
 
         assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isZero();
         held.onRegistrationAccepted(SERVER, GROUP);

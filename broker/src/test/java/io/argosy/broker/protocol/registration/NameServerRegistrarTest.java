@@ -64,7 +64,7 @@ final class NameServerRegistrarTest {
 
     private final List<AutoCloseable> resourcesToClose = new ArrayList<>();
     private final FakeTopics topics = new FakeTopics();
-    private final AtomicReference<List<GroupRetries>> retries = new AtomicReference<>(List.of());
+    private final AtomicReference<List<GroupRetries>> groupRetryPolicies = new AtomicReference<>(List.of());
     private final AtomicReference<Optional<ReportedRaftState>> raftState =
             new AtomicReference<>(Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, true)));
     private Duration heartbeatInterval = Duration.ofMillis(50);
@@ -86,9 +86,10 @@ final class NameServerRegistrarTest {
 
         for (NameServer server : List.of(first, second)) {
             await().untilAsserted(() ->
-                    assertThat(server.table().placements("orders")).hasSize(1));
-            assertThat(group(server).leader()).contains(1);
-            assertThat(group(server).autoCreate().getQueueCount()).isEqualTo(8);
+                    assertThat(server.table().queuesPerBrokerGroup("orders")).hasSize(1));
+            assertThat(registeredBrokerGroup(server).leader()).contains(1);
+            assertThat(registeredBrokerGroup(server).autoCreate().getQueueCount())
+                    .isEqualTo(8);
         }
     }
 
@@ -102,14 +103,15 @@ final class NameServerRegistrarTest {
         topics.create("bills");
         topics.delete("orders");
         await().untilAsserted(() -> {
-            assertThat(server.table().placements("bills")).hasSize(1);
-            assertThat(server.table().placements("orders")).isEmpty();
+            assertThat(server.table().queuesPerBrokerGroup("bills")).hasSize(1);
+            assertThat(server.table().queuesPerBrokerGroup("orders")).isEmpty();
         });
         raftState.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 4, false)));
         registrar.onRaftStateChanged();
 
-        await().untilAsserted(() -> assertThat(group(server).term()).isEqualTo(4));
-        assertThat(group(server).leader()).isEmpty();
+        await().untilAsserted(
+                        () -> assertThat(registeredBrokerGroup(server).term()).isEqualTo(4));
+        assertThat(registeredBrokerGroup(server).leader()).isEmpty();
     }
 
     @Test
@@ -124,7 +126,8 @@ final class NameServerRegistrarTest {
             String topic = "orders-" + i;
             CompletableFuture<Boolean> known = new CompletableFuture<>();
             Runnable check = () -> known.complete(servers.stream()
-                    .noneMatch(server -> server.table().placements(topic).isEmpty()));
+                    .noneMatch(
+                            server -> server.table().queuesPerBrokerGroup(topic).isEmpty()));
             if (i % 2 == 0) {
                 // A follower can be asked to wait before it has applied the creation.
                 registrar.whenRegistered(topic, 8, check);
@@ -170,7 +173,7 @@ final class NameServerRegistrarTest {
                 .setAttempts(3)
                 .addDelaysMillis(100)
                 .build();
-        retries.set(List.of(own));
+        groupRetryPolicies.set(List.of(own));
 
         await().untilAsserted(
                         () -> assertThat(server.table().retryPolicy("billing")).contains(own));
@@ -182,15 +185,15 @@ final class NameServerRegistrarTest {
         topics.create("orders");
         NameServer before = nameServer(0);
         registrar(before.address());
-        await().until(() -> !before.table().placements("orders").isEmpty());
+        await().until(() -> !before.table().queuesPerBrokerGroup("orders").isEmpty());
 
         before.close();
         topics.create("bills");
         NameServer after = nameServer(before.address().port());
 
-        await().untilAsserted(
-                        () -> assertThat(after.table().placements("orders")).hasSize(1));
-        assertThat(after.table().placements("bills")).hasSize(1);
+        await().untilAsserted(() ->
+                assertThat(after.table().queuesPerBrokerGroup("orders")).hasSize(1));
+        assertThat(after.table().queuesPerBrokerGroup("bills")).hasSize(1);
     }
 
     @Test
@@ -214,7 +217,8 @@ final class NameServerRegistrarTest {
 
         raftState.set(Optional.empty());
 
-        await().until(() -> group(server).replicas().stream().noneMatch(replica -> replica.connected()));
+        await().until(() ->
+                registeredBrokerGroup(server).replicas().stream().noneMatch(replica -> replica.connected()));
     }
 
     @Test
@@ -245,8 +249,8 @@ final class NameServerRegistrarTest {
         }
 
         await().untilAsserted(() -> {
-            assertThat(group(server).topicCount()).isEqualTo(10_000);
-            assertThat(group(server).topicsVersion()).isEqualTo(10_000);
+            assertThat(registeredBrokerGroup(server).topicCount()).isEqualTo(10_000);
+            assertThat(registeredBrokerGroup(server).topicsVersion()).isEqualTo(10_000);
         });
     }
 
@@ -261,7 +265,7 @@ final class NameServerRegistrarTest {
             topics.create("t" + i);
         }
 
-        await().until(() -> group(server).topicCount() == 1000);
+        await().until(() -> registeredBrokerGroup(server).topicCount() == 1000);
     }
 
     /** The other claimant connects first, and registers immediately. */
@@ -281,10 +285,10 @@ final class NameServerRegistrarTest {
         NameServerRegistrar again = registrar(after.address());
 
         await().until(() -> again.isAcceptedBy(after.address().toString()));
-        assertThat(group(after).groupUuid()).isEqualTo(GROUP);
+        assertThat(registeredBrokerGroup(after).groupUuid()).isEqualTo(GROUP);
     }
 
-    private static BrokerGroupRoute group(NameServer server) {
+    private static BrokerGroupRoute registeredBrokerGroup(NameServer server) {
         assertThat(server.table().groups()).hasSize(1);
         return server.table().groups().get(0);
     }
@@ -304,7 +308,7 @@ final class NameServerRegistrarTest {
                         .build()),
                 topics,
                 SeparateNamespaces::getDefaultInstance,
-                retries::get,
+                groupRetryPolicies::get,
                 who,
                 new GroupNameTenureTracker(dataDir(dataDir), System::nanoTime, InstantSource.system()),
                 new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60)));
@@ -330,7 +334,7 @@ final class NameServerRegistrarTest {
         List<RegistrationUpdate> updates = new CopyOnWriteArrayList<>();
         NettyServerBuilder builder =
                 PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         Server server = builder.addService(new RecordingNameServer(
                         new RegistrationService(table, () -> 0, EncryptionInfo::getDefaultInstance), updates))
                 .build()

@@ -85,9 +85,9 @@ class SettingsSyncStartupGateTest {
     }
 
     @Test
-    void gateStaysClosedWhileOthersAreUnreachableAndNamesTheOverride() {
+    void unreachableBrokerGroupsKeepTheGateClosedAndTheWarningSuggestsAWorkaround() {
         otherGroups = Optional.of(List.of(group(true)));
-        for (int i = 0; i < SettingsSyncStartupGate.POLLS_MAX; i++) {
+        for (int i = 0; i < SettingsSyncStartupGate.POLLS_BEFORE_WARNING; i++) {
             assertThat(startupGate.stillClosedWarning()).isEmpty();
             startupGate.poll();
         }
@@ -101,10 +101,10 @@ class SettingsSyncStartupGateTest {
     }
 
     @Test
-    void gateWaitsForSettingsKnownToExist() {
+    void gateStaysClosedWhileAnotherBrokerGroupHasUnsyncedSettings() {
         otherGroups = Optional.of(List.of(group(true)));
         startupGate.onResponse(true);
-        for (int i = 0; i < 2 * SettingsSyncStartupGate.POLLS_MAX; i++) {
+        for (int i = 0; i < 2 * SettingsSyncStartupGate.POLLS_BEFORE_WARNING; i++) {
             startupGate.poll();
         }
         otherGroups = Optional.of(List.of(group(false)));

@@ -250,7 +250,7 @@ class AdminQueryHandlerTest {
     }
 
     @Test
-    void clientsAreListedWithTheirProgramsAndFilters() throws Exception {
+    void clientsAreListedWithLanguageVersionAndFilters() throws Exception {
         RemotingJson consumers = json(adminClient.call(203, Map.of("consumerGroup", "g"), ""));
         RemotingJson producers = json(adminClient.call(204, Map.of("producerGroup", "p"), ""));
 
@@ -315,7 +315,7 @@ class AdminQueryHandlerTest {
     }
 
     @Test
-    void consumerIsAskedForItsStateByEitherOfItsIds() throws Exception {
+    void consumerStateQueryAcceptsAClientIdWithOrWithoutTheGroupSuffix() throws Exception {
         try (TestRemotingServer.Client consumer = consumer()) {
             for (String id : List.of("a", "a@g")) {
                 adminClient.send(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", id, Map.of()), "");
@@ -342,7 +342,7 @@ class AdminQueryHandlerTest {
 
     /** Tools look the message up, and ask the host that it names. */
     @Test
-    void messageThatWasFoundIsDeliveredToOneConsumer() throws Exception {
+    void operatorCanDeliverAQueriedMessageDirectlyToAConsumer() throws Exception {
         int storeHostAt = 64;
         long host = adminClient
                 .call(12, Map.of("topic", "t", "key", "k"), "")
@@ -367,7 +367,7 @@ class AdminQueryHandlerTest {
     }
 
     @Test
-    void deliveryNeedsThePermissionsOfTheOperatorAndOfTheConsumer() throws Exception {
+    void directDeliveryRequiresBothOperatorAndConsumerPermissions() throws Exception {
         TestRemotingServer.Client consumer = consumer();
         try (consumer) {
             RemotingFrame ofReader = adminClient.call(

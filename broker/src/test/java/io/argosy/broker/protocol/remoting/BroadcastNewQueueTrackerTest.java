@@ -18,15 +18,15 @@ class BroadcastNewQueueTrackerTest {
             .build();
 
     private Instant now = Instant.EPOCH;
-    private final BroadcastNewQueueTracker queues = new BroadcastNewQueueTracker(() -> now);
+    private final BroadcastNewQueueTracker tracker = new BroadcastNewQueueTracker(() -> now);
 
     private void heartbeat(ConsumerMode mode, int queueCount) {
-        queues.onHeartbeat(mode, Set.of("t"), topic -> queueCount);
+        tracker.onHeartbeat(mode, Set.of("t"), topic -> queueCount);
     }
 
     private List<Integer> addedQueueIds() {
         return IntStream.range(0, 4)
-                .filter(id -> queues.isUnpulledNewQueue("t", id))
+                .filter(id -> tracker.isUnpulledNewQueue("t", id))
                 .boxed()
                 .toList();
     }
@@ -37,7 +37,7 @@ class BroadcastNewQueueTrackerTest {
         assertThat(addedQueueIds()).containsExactly(2, 3);
 
         heartbeat(BROADCAST, 4);
-        queues.onPulled("t", 2, topic -> 4);
+        tracker.onPulled("t", 2, topic -> 4);
 
         assertThat(addedQueueIds()).containsExactly(3);
     }
@@ -51,7 +51,7 @@ class BroadcastNewQueueTrackerTest {
     }
 
     @Test
-    void queueThatIsNeverPulledHereExpires() {
+    void newQueueStopsBeingTrackedIfNotPulledInTime() {
         heartbeat(BROADCAST, 2);
         now = now.plus(BroadcastNewQueueTracker.RETENTION);
         heartbeat(BROADCAST, 4);
@@ -65,7 +65,7 @@ class BroadcastNewQueueTrackerTest {
     }
 
     @Test
-    void otherConsumersGetTheRealMaximumOffset() {
+    void clusteringAndFromFirstOffsetConsumersAreNotTracked() {
         for (ConsumerMode.Builder mode : List.of(
                 BROADCAST.toBuilder().setBroadcasting(false),
                 BROADCAST.toBuilder().setStartPosition("CONSUME_FROM_FIRST_OFFSET"))) {

@@ -30,16 +30,16 @@ final class CachingRouteSourceTest implements RouteSource {
     }
 
     private long cachedTerm() {
-        return cache.localGroups().get(0).term();
+        return cache.localBrokerGroups().get(0).term();
     }
 
     @Override
-    public List<BrokerGroup> routedGroupNames() {
+    public List<BrokerGroup> allBrokerGroups() {
         return List.of(new BrokerGroup("g1", Optional.empty(), term, Optional.empty(), List.of(), Optional.empty()));
     }
 
     @Override
-    public List<TopicQueues> placements(String topic) {
+    public List<TopicQueues> queuesPerBrokerGroup(String topic) {
         return List.of();
     }
 }

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 
 final class DedupSenderIdAllocatorTest {
 
-    private final DedupSenderIdAllocator senders = new DedupSenderIdAllocator(7);
+    private final DedupSenderIdAllocator allocator = new DedupSenderIdAllocator(7);
 
     @Test
     void framesWithDifferentMessageIdsShareASenderId() {
-        long first = senders.senderIdOf(frame("a"));
+        long first = allocator.senderIdOf(messageIds("a"));
 
-        assertThat(senders.newId()).isNotEqualTo(first);
-        assertThat(senders.senderIdOf(frame("b", "c"))).isEqualTo(first);
+        assertThat(allocator.newId()).isNotEqualTo(first);
+        assertThat(allocator.senderIdOf(messageIds("b", "c"))).isEqualTo(first);
     }
 
     @Test
@@ -28,12 +28,12 @@ final class DedupSenderIdAllocatorTest {
         for (int i = 0; i < 20_000; i++) {
             // For long none is repeated, so that the bound is reached.
             String id = "id" + (i < 10_000 ? i : random.nextInt(10_000));
-            assertThat(sent.add(senders.senderIdOf(frame("other" + i, id)) + "/" + id))
+            assertThat(sent.add(allocator.senderIdOf(messageIds("other" + i, id)) + "/" + id))
                     .isTrue();
         }
     }
 
-    private static List<String> frame(String... ids) {
+    private static List<String> messageIds(String... ids) {
         return List.of(ids);
     }
 }

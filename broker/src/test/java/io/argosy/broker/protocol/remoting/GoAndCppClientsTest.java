@@ -64,7 +64,7 @@ class GoAndCppClientsTest {
     private static final int CONSUMER_LIST = 38;
     private static final int DELETE_TOPIC = 215;
 
-    private static final String SQL = "color = 'blue'";
+    private static final String SQL_FILTER = "color = 'blue'";
 
     /** The filters of the pulls that reached the leader. */
     private final List<FilterExpression> filters = new CopyOnWriteArrayList<>();
@@ -113,7 +113,7 @@ class GoAndCppClientsTest {
     }
 
     @Test
-    void otherFailedRequestsGetTheirError() throws IOException {
+    void failedSendGetsAnErrorResponse() throws IOException {
         server.closedReason = Optional.of("an upgrade is in progress");
 
         assertThat(call(RequestCode.SEND.number(), Map.of(), "").code()).isEqualTo(RemotingResponseCode.ERROR);
@@ -148,7 +148,7 @@ class GoAndCppClientsTest {
 
         assertThat(filters)
                 .containsExactly(
-                        RemotingClientSessions.toFilterExpression(RemotingClientSessions.filter(SQL, "SQL92")));
+                        RemotingClientSessions.toFilterExpression(RemotingClientSessions.filter(SQL_FILTER, "SQL92")));
     }
 
     @Test
@@ -190,7 +190,7 @@ class GoAndCppClientsTest {
                 "consumeType":"CONSUME_PASSIVELY","messageModel":"CLUSTERING",\
                 "consumeFromWhere":"CONSUME_FROM_LAST_OFFSET","subscriptionDataSet":[{"classFilterMode":false,\
                 "topic":"t","subString":"%s","tagsSet":[],"codeSet":[],"subVersion":1700000000000000000,\
-                "expressionType":"SQL92"}],"unitMode":false}]}""".formatted(SQL);
+                "expressionType":"SQL92"}],"unitMode":false}]}""".formatted(SQL_FILTER);
         assertThat(call(HEARTBEAT, Map.of(), body).code()).isEqualTo(RemotingResponseCode.SUCCESS);
     }
 

@@ -58,7 +58,7 @@ class HeartbeatsTest {
     private final Sessions sessions = new Sessions();
 
     /** Users in whose name the leader was asked for members. */
-    private final List<String> watchingUsers = new CopyOnWriteArrayList<>();
+    private final List<String> usersOfMemberListRequests = new CopyOnWriteArrayList<>();
 
     private TestRemotingServer server;
 
@@ -140,7 +140,7 @@ class HeartbeatsTest {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            watchingUsers.add(ClientHeaders.of(headers).certificateUser());
+            usersOfMemberListRequests.add(ClientHeaders.of(headers).certificateUser());
             return next.startCall(call, headers);
         }
     }
@@ -154,12 +154,12 @@ class HeartbeatsTest {
         String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumerJson("own", "t", "a = 1") + "]}";
         try (TestRemotingServer.Client client = server.connect()) {
             client.call(HEARTBEAT, Map.of(), said);
-            assertThat(watchingUsers).containsOnly("");
+            assertThat(usersOfMemberListRequests).containsOnly("");
 
             assertThat(client.call(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
 
-            assertThat(watchingUsers).contains("shop");
+            assertThat(usersOfMemberListRequests).contains("shop");
         }
     }
 
@@ -195,7 +195,7 @@ class HeartbeatsTest {
     }
 
     @Test
-    void producerGetsTransactionChecksWhileThereIsCapacityForThem() throws Exception {
+    void producerGetsTransactionChecksUnlessResponseMemoryIsExhausted() throws Exception {
         RecoverOrphanedTransactionCommand question = RecoverOrphanedTransactionCommand.getDefaultInstance();
         try (TestRemotingServer.Client client = server.connect()) {
             client.call(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
@@ -259,7 +259,7 @@ class HeartbeatsTest {
 
     @Test
     void totalSubscriptionsPerConnectionAreLimited() throws Exception {
-        String half = "x".repeat(RemotingRequest.TEXT_BYTES_MAX / 2);
+        String half = "x".repeat(RemotingRequest.JSON_BODY_BYTES_MAX / 2);
         try (TestRemotingServer.Client client = server.connect()) {
             assertThat(heartbeat(client, consumerJson("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(heartbeat(client, consumerJson("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
@@ -284,7 +284,7 @@ class HeartbeatsTest {
             first.call(UNREGISTER, Map.of("clientID", "a", "consumerGroup", "own"), "");
 
             await().until(() -> sqlFilter("own").isEmpty());
-            assertThat(server.limits.sessionBudget().usedBytes()).isZero();
+            assertThat(server.limits.sessionMemoryBudget().usedBytes()).isZero();
         }
     }
 
@@ -296,7 +296,7 @@ class HeartbeatsTest {
     @ParameterizedTest
     @ValueSource(strings = {"own", "foreign"})
     void subscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
-        ByteBudget memory = server.limits.sessionBudget();
+        ByteBudget memory = server.limits.sessionMemoryBudget();
         memory.forceReserve(memory.capacityBytes() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
         String large =
                 "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumerJson(group, "t", "x".repeat(250_000)) + "]}";

@@ -26,7 +26,7 @@ class OffsetMessageIdsTest {
     private final StoreHostResolver storeHost = new StoreHostResolver(
             new RouteSource() {
                 @Override
-                public List<BrokerGroup> routedGroupNames() {
+                public List<BrokerGroup> allBrokerGroups() {
                     List<Replica> replicas = List.of(
                             new Replica(1, "10.0.200.1", 8081, "b1:1", true, 0, true, false),
                             new Replica(2, "b2", 8082, "b2:1", true, 0, true, false),
@@ -36,7 +36,7 @@ class OffsetMessageIdsTest {
                 }
 
                 @Override
-                public List<RouteSource.TopicQueues> placements(String topic) {
+                public List<RouteSource.TopicQueues> queuesPerBrokerGroup(String topic) {
                     return List.of();
                 }
             },
@@ -56,7 +56,7 @@ class OffsetMessageIdsTest {
     void hostNameIsResolvedInTheBackgroundAndRefreshed() throws UnknownHostException {
         leaderId = 2;
         assertThat(storeHost.advertisedAddress()).isEmpty();
-        dnsLookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
+        dnsLookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), addressEndingIn(2)));
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
         assertThat(dnsLookups).hasSize(1);
 
@@ -69,7 +69,7 @@ class OffsetMessageIdsTest {
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
         storeHost.advertisedAddress();
-        dnsLookups.get(2).complete(List.of(address(3)));
+        dnsLookups.get(2).complete(List.of(addressEndingIn(3)));
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
     }
 
@@ -83,8 +83,8 @@ class OffsetMessageIdsTest {
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
         storeHost.advertisedAddress();
-        dnsLookups.get(1).complete(List.of(loopback, address(2)));
-        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.of(address(2), 8082));
+        dnsLookups.get(1).complete(List.of(loopback, addressEndingIn(2)));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.of(addressEndingIn(2), 8082));
 
         leaderId = 3;
         storeHost.advertisedAddress();
@@ -99,7 +99,7 @@ class OffsetMessageIdsTest {
         leaderId = 1;
         storeHost.advertisedAddress();
 
-        dnsLookups.get(0).complete(List.of(address(2)));
+        dnsLookups.get(0).complete(List.of(addressEndingIn(2)));
 
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
     }
@@ -130,13 +130,13 @@ class OffsetMessageIdsTest {
                 .isFalse();
     }
 
-    private static InetAddress address(int last) throws UnknownHostException {
+    private static InetAddress addressEndingIn(int last) throws UnknownHostException {
         return InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) last});
     }
 
     @Test
-    void positionsWithATopicArePositiveAndNeverCollideWithLegacyPositions() {
-        for (int topicNumber : List.of(1, OffsetIdTopicNumbers.MAX)) {
+    void encodedOffsetsWithATopicNumberNeverCollideWithTheLegacyFormat() {
+        for (int topicNumber : List.of(1, OffsetIdTopicNumbers.TOPIC_NUMBER_MAX)) {
             for (MessageQueuePosition position : List.of(
                     new MessageQueuePosition(false, 0, 0), new MessageQueuePosition(false, 1023, (1L << 36) - 1))) {
                 assertThat(OffsetMessageIds.position(topicNumber, position))
@@ -162,7 +162,7 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void positionsHaveTheEarlierLayoutUntilAllReplicasCanReadTheNewOnes() {
+    void legacyIdFormatIsUsedUntilAllReplicasSupportTheNewFormat() {
         OffsetMessageIds ids = new OffsetMessageIds(TestRemotingServer.NO_TOPICS, storeHost, (user, topic) -> true);
         MessageQueuePosition position = new MessageQueuePosition(false, 3, 5);
 
@@ -174,19 +174,20 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void topicNumbersAreReversibleAndDifferBetweenBrokerGroups() {
-        assertThat(IntStream.range(0, OffsetIdTopicNumbers.MAX)).allMatch(topicId -> {
-            int number = OffsetIdTopicNumbers.number("g1", topicId);
+    void topicIdEncodingIsReversibleAndDiffersBetweenBrokerGroups() {
+        assertThat(IntStream.range(0, OffsetIdTopicNumbers.TOPIC_NUMBER_MAX)).allMatch(topicId -> {
+            int number = OffsetIdTopicNumbers.toTopicNumber("g1", topicId);
             return number >= 1
-                    && number <= OffsetIdTopicNumbers.MAX
+                    && number <= OffsetIdTopicNumbers.TOPIC_NUMBER_MAX
                     && OffsetIdTopicNumbers.topicId("g1", number) == topicId
                     && OffsetIdTopicNumbers.topicId("g2", number) != topicId;
         });
-        assertThat(OffsetIdTopicNumbers.number("g1", OffsetIdTopicNumbers.MAX)).isEqualTo(OffsetIdTopicNumbers.UNKNOWN);
+        assertThat(OffsetIdTopicNumbers.toTopicNumber("g1", OffsetIdTopicNumbers.TOPIC_NUMBER_MAX))
+                .isEqualTo(OffsetIdTopicNumbers.UNKNOWN);
     }
 
     @Test
-    void positionIsDecodedFromItsNumber() {
+    void queuePositionEncodingRoundTrips() {
         for (MessageQueuePosition position : new MessageQueuePosition[] {
             new MessageQueuePosition(false, 0, 0),
             new MessageQueuePosition(true, 65_535, (1L << 46) - 1),

@@ -72,7 +72,7 @@ final class OpenTransactionScannerTest {
     }
 
     @Test
-    void producerGroupsAreFoundByTheirCheckedTransactions() {
+    void topicsWithOpenTransactionsAreListedByProducerGroup() {
         OpenTransactionScanner tickets = newScanner(100);
         sendHalfMessage("bills", "tx");
         sendHalfMessage("letters", "tx");

@@ -48,9 +48,9 @@ class OperatorChangesTest {
 
     private static final int RESET_OFFSETS = 220;
 
-    private final List<SeekGroupRequest> seeks = new CopyOnWriteArrayList<>();
+    private final List<SeekGroupRequest> seekRequests = new CopyOnWriteArrayList<>();
     private final List<ConfigureGroupRequest> configureRequests = new CopyOnWriteArrayList<>();
-    private final List<TopicType> createdTypes = new CopyOnWriteArrayList<>();
+    private final List<TopicType> createdTopicTypes = new CopyOnWriteArrayList<>();
     private TestRemotingServer server;
     private TestRemotingServer.Client client;
 
@@ -81,7 +81,7 @@ class OperatorChangesTest {
         /** The tool has already committed the offset. */
         @Override
         public void seekGroup(SeekGroupRequest request, StreamObserver<SeekGroupResponse> call) {
-            seeks.add(request);
+            seekRequests.add(request);
             respond(
                     call,
                     SeekGroupResponse.newBuilder()
@@ -91,7 +91,7 @@ class OperatorChangesTest {
 
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
-            createdTypes.add(request.getType());
+            createdTopicTypes.add(request.getType());
             respond(call, CreateTopicResponse.getDefaultInstance());
         }
 
@@ -196,14 +196,14 @@ class OperatorChangesTest {
     }
 
     @Test
-    void resetOfOneQueueToAnOffsetIsAppliedWithoutForceAndAtAnyReplica() throws IOException {
+    void singleQueueOffsetResetNeedsNoForceFlag() throws IOException {
         RemotingFrame response = client.call(
                 222,
                 Map.of("group", "g", "topic", "t", "timestamp", "0", "queueId", "0", "offset", "3", "isForce", "false"),
                 "");
 
         assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
-        assertThat(seeks)
+        assertThat(seekRequests)
                 .containsExactly(SeekGroupRequest.newBuilder()
                         .setGroup("g")
                         .setTopic("t")
@@ -268,7 +268,7 @@ class OperatorChangesTest {
             assertThat(response.code()).as(attribute).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(response.remark()).contains(attribute, advice.get(attribute));
         }
-        assertThat(createdTypes).isEmpty();
+        assertThat(createdTopicTypes).isEmpty();
     }
 
     @Test
@@ -277,18 +277,18 @@ class OperatorChangesTest {
             updateTopic("+message.type=" + type);
         }
         updateTopic("-message.type");
-        assertThat(createdTypes).hasSize(6).containsOnly(TopicType.TOPIC_TYPE_NORMAL);
-        createdTypes.clear();
+        assertThat(createdTopicTypes).hasSize(6).containsOnly(TopicType.TOPIC_TYPE_NORMAL);
+        createdTopicTypes.clear();
 
         updateTopic("+cleanup.policy=DELETE,+reserve.time=-1,-lite.topic.expiration");
         // A tool that writes back the configuration that it has read sends no sign.
         updateTopic("message.type=FIFO");
 
-        assertThat(createdTypes).containsExactly(TopicType.TOPIC_TYPE_UNSPECIFIED, TopicType.TOPIC_TYPE_FIFO);
+        assertThat(createdTopicTypes).containsExactly(TopicType.TOPIC_TYPE_UNSPECIFIED, TopicType.TOPIC_TYPE_FIFO);
     }
 
     @Test
-    void unsupportedGroupAttributesAreRejectedButTheSettingsThatMqadminAlwaysSendsAreNot() throws IOException {
+    void groupUpdateRejectsUnsupportedAttributesButAcceptsMqadminDefaults() throws IOException {
         for (String name : List.of("+priority.factor", "+lite.bind.topic", "lite.bind.topic", "+other")) {
             RemotingFrame response = updateGroup("\"attributes\":{\"" + name + "\":\"50\"}");
 
@@ -305,7 +305,7 @@ class OperatorChangesTest {
     }
 
     @Test
-    void drainSeesProducersByTheirHeartbeatsOrSendsUntilTheyDisconnect() throws IOException {
+    void drainTracksActiveProducersUntilTheyDisconnect() throws IOException {
         String heartbeat = "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"GROUP\"}]}";
         client.call(34, Map.of(), heartbeat.replace("GROUP", "CLIENT_INNER_PRODUCER"));
         assertThat(server.clients.describeProducers(0).getConnected()).isFalse();

@@ -84,7 +84,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void ipv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
+    void ipv6StoreHostSetsAFlagAndShiftsLaterFields() throws IOException {
         HostAddress host = HostAddress.of(InetAddress.getAllByName("::1")[0], 8081);
 
         var offsetId = new OffsetMessageIds.Id(host, 99);

@@ -123,7 +123,7 @@ class RemotingResponsesTest {
     }
 
     @Test
-    void pullEndsBeforeAMessageThatDoesNotFitAndTheNextPullContinuesThere() throws Exception {
+    void messageThatExceedsThePullSizeLimitIsLeftForTheNextPull() throws Exception {
         broker.setMessage(MIB + 1);
         try (TestRemotingServer.Client client = server.connect()) {
             RemotingFrame response = client.call(PULL_MESSAGE, REQUEST_FIELDS, "");
@@ -201,7 +201,7 @@ class RemotingResponsesTest {
     }
 
     @Test
-    void decompressedBytesCountUntilTheClientHasReadThem() throws Exception {
+    void decompressedResponseIsChargedToTheMemoryBudgetUntilRead() throws Exception {
         broker.setMessage(16 * MIB);
         try (TestRemotingServer.Client client = server.connect()) {
             client.send(PULL_MESSAGE, REQUEST_FIELDS, "");

@@ -25,7 +25,7 @@ class ReplyRoutingTest {
 
     private static final byte[] OLD_KEY = "old".getBytes(UTF_8);
     private static final byte[] NEW_KEY = "new".getBytes(UTF_8);
-    private static final Map<String, String> REQUEST = Map.of(REPLY_TO, "host@7", "CORRELATION_ID", "c1");
+    private static final Map<String, String> REQUEST_PROPERTIES = Map.of(REPLY_TO, "host@7", "CORRELATION_ID", "c1");
 
     private static Map<String, String> sign(String user, Map<String, String> sent, byte[]... keys) {
         Map<String, String> properties = new HashMap<>(sent);
@@ -41,17 +41,22 @@ class ReplyRoutingTest {
     void replyAddressIsValidOnEveryBrokerDuringKeyRotationAndAfterForwarding() {
         RemotingClientIdentity bank = new RemotingClientIdentity("bank", "host@7");
 
-        assertThat(verify(sign("bank", REQUEST, OLD_KEY, NEW_KEY), OLD_KEY)).isEqualTo(bank);
-        assertThat(verify(sign("bank", REQUEST, NEW_KEY), OLD_KEY, NEW_KEY)).isEqualTo(bank);
-        assertThat(verify(sign("relay", sign("bank", REQUEST, OLD_KEY), OLD_KEY), OLD_KEY))
+        assertThat(verify(sign("bank", REQUEST_PROPERTIES, OLD_KEY, NEW_KEY), OLD_KEY))
                 .isEqualTo(bank);
-        assertThat(verify(sign("", REQUEST, OLD_KEY), OLD_KEY)).isEqualTo(new RemotingClientIdentity("", "host@7"));
+        assertThat(verify(sign("bank", REQUEST_PROPERTIES, NEW_KEY), OLD_KEY, NEW_KEY))
+                .isEqualTo(bank);
+        assertThat(verify(sign("relay", sign("bank", REQUEST_PROPERTIES, OLD_KEY), OLD_KEY), OLD_KEY))
+                .isEqualTo(bank);
+        assertThat(verify(sign("", REQUEST_PROPERTIES, OLD_KEY), OLD_KEY))
+                .isEqualTo(new RemotingClientIdentity("", "host@7"));
     }
 
     @Test
     void replyAddressCannotBeForgedOrReusedForAnotherRequest() {
-        String address = Objects.requireNonNull(sign("bank", REQUEST, OLD_KEY).get(REPLY_TO));
-        String own = Objects.requireNonNull(sign("thief", REQUEST, OLD_KEY).get(REPLY_TO));
+        String address =
+                Objects.requireNonNull(sign("bank", REQUEST_PROPERTIES, OLD_KEY).get(REPLY_TO));
+        String own = Objects.requireNonNull(
+                sign("thief", REQUEST_PROPERTIES, OLD_KEY).get(REPLY_TO));
 
         assertThat(List.of(
                         Map.of(REPLY_TO, "argosy-user=bank;host@7", "CORRELATION_ID", "c1"),
@@ -62,26 +67,26 @@ class ReplyRoutingTest {
                         .hasMessageContaining("reply address is not valid"));
     }
 
-    private static RouteSource replicaOf(String own, String... others) {
+    private static RouteSource routeSourceOf(String own, String... others) {
         return new RouteSource() {
             @Override
-            public List<BrokerGroup> routedGroupNames() {
-                return Stream.concat(localGroups().stream(), otherGroups().stream())
+            public List<BrokerGroup> allBrokerGroups() {
+                return Stream.concat(localBrokerGroups().stream(), remoteBrokerGroups().stream())
                         .toList();
             }
 
             @Override
-            public List<BrokerGroup> localGroups() {
+            public List<BrokerGroup> localBrokerGroups() {
                 return List.of(group(own));
             }
 
             @Override
-            public List<BrokerGroup> otherGroups() {
+            public List<BrokerGroup> remoteBrokerGroups() {
                 return Stream.of(others).map(ReplyRoutingTest::group).toList();
             }
 
             @Override
-            public List<TopicQueues> placements(String topic) {
+            public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                 return List.of();
             }
         };
@@ -102,27 +107,28 @@ class ReplyRoutingTest {
 
     @Test
     void replyIsRoutedToTheBrokerGroupThatFirstReceivedTheRequest() {
-        Map<String, String> request = deliveredProperties(REQUEST, replicaOf("g2", "g1"));
-        Map<String, String> forwarded = deliveredProperties(request, replicaOf("g1", "g2"));
+        Map<String, String> request = deliveredProperties(REQUEST_PROPERTIES, routeSourceOf("g2", "g1"));
+        Map<String, String> forwarded = deliveredProperties(request, routeSourceOf("g1", "g2"));
 
         assertThat(Stream.of(request, forwarded)
                         .map(properties -> properties.get(RemotingProperties.CLUSTER) + "_REPLY_TOPIC"))
                 .allSatisfy(topic -> {
-                    assertThat(ReplyTopicRouting.groupsOf(topic, replicaOf("g1", "g2")))
+                    assertThat(ReplyTopicRouting.groupsOf(topic, routeSourceOf("g1", "g2")))
                             .containsExactly(group("g2"));
-                    assertThat(ReplyTopicRouting.groupsOf("shop%" + topic, replicaOf("g1", "g2")))
+                    assertThat(ReplyTopicRouting.groupsOf("shop%" + topic, routeSourceOf("g1", "g2")))
                             .containsExactly(group("g2"));
                 });
     }
 
     @Test
-    void otherMessagesAndTopicsAreNotAffected() {
-        assertThat(deliveredProperties(REQUEST, replicaOf("g1"))).containsEntry(RemotingProperties.CLUSTER, "argosy");
-        assertThat(deliveredProperties(Map.of(), replicaOf("g1", "g2")))
+    void replyRoutingLeavesOrdinaryMessagesAndTopicsUnchanged() {
+        assertThat(deliveredProperties(REQUEST_PROPERTIES, routeSourceOf("g1")))
                 .containsEntry(RemotingProperties.CLUSTER, "argosy");
-        assertThat(ReplyTopicRouting.groupsOf(RemotingRouteHandler.REPLY_TOPIC, replicaOf("g1")))
+        assertThat(deliveredProperties(Map.of(), routeSourceOf("g1", "g2")))
+                .containsEntry(RemotingProperties.CLUSTER, "argosy");
+        assertThat(ReplyTopicRouting.groupsOf(RemotingRouteHandler.REPLY_TOPIC, routeSourceOf("g1")))
                 .containsExactly(group("g1"));
-        assertThat(ReplyTopicRouting.groupsOf("argosy-own_REPLY_TOPIC", replicaOf("g1")))
+        assertThat(ReplyTopicRouting.groupsOf("argosy-own_REPLY_TOPIC", routeSourceOf("g1")))
                 .isEmpty();
     }
 }

@@ -18,7 +18,7 @@ import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Metadata;
@@ -104,7 +104,7 @@ class SendLimitsTest {
                     .isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(leader.messages.get(0).getBody()).isEqualTo(ByteString.copyFrom(new byte[100_000]));
 
-            Received rejection = client.call(
+            ReceivedFrame rejection = client.call(
                     SEND_CODE, COMPRESSED_FIELDS, compressedZeros(ClientListenerFactory.BODY_BYTES_MAX + 1));
 
             assertThat(rejection.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
@@ -117,7 +117,7 @@ class SendLimitsTest {
     @ValueSource(strings = {"1", "257", "513"})
     void corruptBodyIsRejectedAsIllegal(String systemFlag) throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            Received rejection = client.call(
+            ReceivedFrame rejection = client.call(
                     SEND_CODE, sendRequestFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
 
             assertThat(rejection.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
@@ -137,7 +137,7 @@ class SendLimitsTest {
             }
 
             List<String> counted = new CopyOnWriteArrayList<>();
-            server.limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
+            server.limits.setRejectedSendCounter((method, reason) -> counted.add(method + " " + reason));
             assertThat(sameUser.call(SEND_CODE, COMPRESSED_FIELDS, large).code())
                     .isEqualTo(RemotingResponseCode.UNAVAILABLE);
             assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
@@ -158,7 +158,7 @@ class SendLimitsTest {
     @Test
     void messagesOfABatchReachTheLeaderInOrder() throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            Received response = client.call(SEND_CODE, BATCH_FIELDS, batchOf(3));
+            ReceivedFrame response = client.call(SEND_CODE, BATCH_FIELDS, batchOf(3));
 
             assertThat(response.fields().getOrDefault("msgId", "").split(",", -1))
                     .hasSize(3);
@@ -171,13 +171,14 @@ class SendLimitsTest {
     @Test
     void batchMessageCountAndStoredSizeAreLimited() throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            Received tooMany = client.call(SEND_CODE, BATCH_FIELDS, batchOf(200_000));
-            Received tooLarge =
+            ReceivedFrame tooMany = client.call(SEND_CODE, BATCH_FIELDS, batchOf(200_000));
+            ReceivedFrame tooLarge =
                     client.call(SEND_CODE, sendRequestFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
-            Received truncated = client.call(SEND_CODE, BATCH_FIELDS, batchOf(2).substring(0, 40));
+            ReceivedFrame truncated =
+                    client.call(SEND_CODE, BATCH_FIELDS, batchOf(2).substring(0, 40));
 
             assertThat(List.of(tooMany, tooLarge, truncated))
-                    .extracting(Received::code)
+                    .extracting(ReceivedFrame::code)
                     .containsOnly(RemotingResponseCode.INVALID_REQUEST);
             assertThat(tooMany.remark()).contains("more than 65535 messages");
             assertThat(tooLarge.remark()).contains("5242880 bytes");
@@ -198,7 +199,7 @@ class SendLimitsTest {
         "TOO_MANY_REQUESTS, the request memory is full, 14",
         "TOO_MANY_REQUESTS, user has used up its quota, 2"
     })
-    void sendThatAnotherBrokerCouldAcceptGetsACodeThatEveryProducerRetries(Code code, String reason, int expected)
+    void brokerSpecificSendFailureReturnsARetryableResponseCode(Code code, String reason, int expected)
             throws Exception {
         leader.status = Statuses.of(code, reason);
         try (RemotingSocket client = connect("shop")) {

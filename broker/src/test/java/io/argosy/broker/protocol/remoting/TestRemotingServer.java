@@ -120,7 +120,8 @@ final class TestRemotingServer implements AutoCloseable {
         }
 
         @Override
-        public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
+        public AuthenticationResult authenticate(
+                String accessKey, ByteString signed, String signature, boolean operator) {
             return accessKey.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(accessKey, "");
         }
 
@@ -157,12 +158,12 @@ final class TestRemotingServer implements AutoCloseable {
             throws Exception {
         RouteSource routes = new RouteSource() {
             @Override
-            public List<BrokerGroup> routedGroupNames() {
+            public List<BrokerGroup> allBrokerGroups() {
                 return Stream.concat(Stream.of(GROUP), otherGroups.stream()).toList();
             }
 
             @Override
-            public List<TopicQueues> placements(String topic) {
+            public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                 return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };

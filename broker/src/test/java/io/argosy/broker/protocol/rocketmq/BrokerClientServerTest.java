@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.resource;
-import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendStatus;
+import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendAndGetStatusCode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -100,7 +100,7 @@ final class BrokerClientServerTest {
 
         for (int replica = 1; replica <= 3; replica++) {
             SendMessageResponse response =
-                    clientOf(replica).blockingStub().sendMessage(SingleReplicaClient.send("m" + replica));
+                    clientOf(replica).blockingStub().sendMessage(SingleReplicaClient.newSendRequest("m" + replica));
             assertOk(response.getStatus());
             assertThat(response.getEntries(0).getMessageId()).isEqualTo("m" + replica);
         }
@@ -115,7 +115,7 @@ final class BrokerClientServerTest {
 
         for (String caller : List.of("c1/", "c1/", "c1/", "c2/", "c2/", "c1/", "c1/GO", "c1/GO", "c1/")) {
             var stub = caller.endsWith("GO") ? client.stubForLanguage("GO") : client.stubAs(caller.substring(0, 2));
-            assertThat(sendStatus(stub, "m")).isEqualTo(Code.OK);
+            assertThat(sendAndGetStatusCode(stub, "m")).isEqualTo(Code.OK);
 
             assertThat(group.replica(2).lastSendContext.map(call -> call.clientId() + "/" + call.language()))
                     .contains(caller);
@@ -129,7 +129,7 @@ final class BrokerClientServerTest {
         byte[] large = new byte[1 << 20];
         for (int i = 0; i < 20; i++) {
             assertOk(client.blockingStub()
-                    .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(large)))
+                    .sendMessage(SingleReplicaClient.newSendRequest("m" + i, ByteString.copyFrom(large)))
                     .getStatus());
         }
 
@@ -143,7 +143,7 @@ final class BrokerClientServerTest {
     @Test
     void callIsHeldUntilThereIsALeader() {
         ListenableFuture<SendMessageResponse> sent =
-                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         awaitQueuedCall(1);
         assertThat(sent).isNotDone();
 
@@ -161,7 +161,7 @@ final class BrokerClientServerTest {
         var unused = client.blockingStub().queryRoute(routeRequest("known"));
         List<ListenableFuture<SendMessageResponse>> sent = new ArrayList<>();
         for (String id : ids) {
-            sent.add(client.futureStub().sendMessage(SingleReplicaClient.send(id)));
+            sent.add(client.futureStub().sendMessage(SingleReplicaClient.newSendRequest(id)));
         }
 
         group.elect(2);
@@ -175,8 +175,8 @@ final class BrokerClientServerTest {
         restartWith(SHORT_LEADER_WAIT);
         SingleReplicaClient client = clientOf(1);
 
-        assertThat(sendStatus(client.blockingStub(), "m1")).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(sendStatus(client.stubForLanguage("PYTHON"), "m2"))
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "m1")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendAndGetStatusCode(client.stubForLanguage("PYTHON"), "m2"))
                 .as("it repeats no send after TOO_MANY_REQUESTS")
                 .isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(client.blockingStub()
@@ -207,7 +207,7 @@ final class BrokerClientServerTest {
                 java.time.Duration.ofMillis(59_700),
                 SHORT_LEADER_WAIT.waitingCallBytesMax()));
 
-        SendMessageResponse response = clientOf(1).blockingStub().sendMessage(SingleReplicaClient.send("m1"));
+        SendMessageResponse response = clientOf(1).blockingStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
@@ -219,10 +219,10 @@ final class BrokerClientServerTest {
         SingleReplicaClient client = clientOf(1);
         ByteString body = ByteString.copyFrom(new byte[600 << 10]);
         ListenableFuture<SendMessageResponse> first =
-                client.futureStub().sendMessage(SingleReplicaClient.send("m1", body));
+                client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1", body));
         awaitQueuedCall(1);
 
-        SendMessageResponse second = client.blockingStub().sendMessage(SingleReplicaClient.send("m2", body));
+        SendMessageResponse second = client.blockingStub().sendMessage(SingleReplicaClient.newSendRequest("m2", body));
 
         assertThat(second.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         group.elect(1);
@@ -235,7 +235,7 @@ final class BrokerClientServerTest {
         group.elect(2);
         group.replica(2).setBehavior(FakeReplica.Behavior.STALL_AFTER);
         ListenableFuture<SendMessageResponse> sent =
-                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(2).closePeerPort();
@@ -252,9 +252,9 @@ final class BrokerClientServerTest {
         group.elect(2);
         group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
         ListenableFuture<SendMessageResponse> relayed =
-                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         ListenableFuture<SendMessageResponse> local =
-                clientOf(2).futureStub().sendMessage(SingleReplicaClient.send("m2"));
+                clientOf(2).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m2"));
         await().until(() -> group.store.stalledCalls.size() == 2);
 
         group.elect(3);
@@ -271,16 +271,18 @@ final class BrokerClientServerTest {
     void leaderWithoutQuorumDisconnectsItsClients() throws Exception {
         group.elect(1);
         SingleReplicaClient client = clientOf(1);
-        client.blockingStub().sendMessage(SingleReplicaClient.send("m0"));
+        client.blockingStub().sendMessage(SingleReplicaClient.newSendRequest("m0"));
         group.replica(1).setBehavior(FakeReplica.Behavior.STALL);
-        ListenableFuture<SendMessageResponse> taken = client.futureStub().sendMessage(SingleReplicaClient.send("m1"));
+        ListenableFuture<SendMessageResponse> taken =
+                client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(1).timers.freeze();
         group.partitionLeader(1);
-        ListenableFuture<SendMessageResponse> held = client.futureStub().sendMessage(SingleReplicaClient.send("m2"));
+        ListenableFuture<SendMessageResponse> held =
+                client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m2"));
         awaitQueuedCall(1);
-        group.replica(1).timers.advance(LeaderlessPortCloser.ISOLATED_LEADER_MAX);
+        group.replica(1).timers.advance(LeaderlessPortCloser.ISOLATED_LEADER_CLOSE_DELAY);
 
         // Only a call that was held to the end would be told to wait before it is repeated.
         assertThat(held.get().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
@@ -309,7 +311,7 @@ final class BrokerClientServerTest {
 
         assertThat(group.store.stalledCalls).allMatch(ResponseSink::isCancelled);
         // The leader does not wait for messages this time.
-        assertThat(group.replica(2).lastReceiveContext.orElseThrow().waitedNanos())
+        assertThat(group.replica(2).lastReceiveContext.orElseThrow().alreadyWaitedNanos())
                 .isGreaterThan(TimeUnit.MINUTES.toNanos(1));
     }
 
@@ -362,11 +364,11 @@ final class BrokerClientServerTest {
     @Test
     void callWaitsAtANewLeaderUntilItIsReady() {
         group.elect(2);
-        clientOf(1).blockingStub().sendMessage(SingleReplicaClient.send("m0"));
+        clientOf(1).blockingStub().sendMessage(SingleReplicaClient.newSendRequest("m0"));
         group.replica(3).leadership.loseLeader(7);
         group.replica(1).leadership.becomeFollower(7, 3);
         ListenableFuture<SendMessageResponse> first =
-                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         await().until(() -> group.replica(3).clientLimits.requestBudget().usedBytes() > 0);
 
         group.replica(3).leadership.becomeLeader(7, 3);
@@ -381,9 +383,10 @@ final class BrokerClientServerTest {
         group.elect(2);
         SingleReplicaClient client = clientOf(1);
         // The first connection to the leader may take longer than a call is held.
-        await().until(() -> sendStatus(client.blockingStub(), "m0") == Code.OK);
+        await().until(() -> sendAndGetStatusCode(client.blockingStub(), "m0") == Code.OK);
         group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
-        ListenableFuture<SendMessageResponse> sent = client.futureStub().sendMessage(SingleReplicaClient.send("m1"));
+        ListenableFuture<SendMessageResponse> sent =
+                client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(2).closePeerPort();
@@ -396,10 +399,11 @@ final class BrokerClientServerTest {
     void leaderThatRestartsAtItsOldAddressIsUsedAgain() throws Exception {
         group.elect(2);
         SingleReplicaClient client = clientOf(1);
-        client.blockingStub().sendMessage(SingleReplicaClient.send("m1"));
+        client.blockingStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
 
         group.replica(2).closePeerPort();
-        ListenableFuture<SendMessageResponse> sent = client.futureStub().sendMessage(SingleReplicaClient.send("m2"));
+        ListenableFuture<SendMessageResponse> sent =
+                client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m2"));
         awaitQueuedCall(1);
         group.replica(2).reopenPeerPort();
 
@@ -412,7 +416,7 @@ final class BrokerClientServerTest {
         group.elect(2);
         group.replica(2).setBehavior(FakeReplica.Behavior.OUTCOME_UNKNOWN);
         ListenableFuture<SendMessageResponse> sent =
-                clientOf(3).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(3).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         awaitQueuedCall(3);
 
         group.elect(1);
@@ -427,7 +431,7 @@ final class BrokerClientServerTest {
         group.elect(2);
         group.replica(2).setBehavior(FakeReplica.Behavior.STALL_AFTER);
         ListenableFuture<SendMessageResponse> sent =
-                clientOf(connected).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(connected).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(3).setBehavior(FakeReplica.Behavior.NO_ROOM);
@@ -435,7 +439,8 @@ final class BrokerClientServerTest {
 
         await().until(sent::isDone);
         assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
-        assertThat(sendStatus(clientOf(connected).blockingStub(), "m2")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendAndGetStatusCode(clientOf(connected).blockingStub(), "m2"))
+                .isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
@@ -445,7 +450,7 @@ final class BrokerClientServerTest {
         Context.CancellableContext caller = Context.current().withCancellation();
         for (int replica = 1; replica <= 2; replica++) {
             SingleReplicaClient client = clientOf(replica);
-            var unused = caller.wrap(() -> client.futureStub().sendMessage(SingleReplicaClient.send("m")))
+            var unused = caller.wrap(() -> client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("m")))
                     .call();
         }
         await().until(() -> group.store.stalledCalls.size() == 2);
@@ -461,12 +466,13 @@ final class BrokerClientServerTest {
         group.replica(2).setBehavior(FakeReplica.Behavior.THROW);
 
         for (int replica = 1; replica <= 2; replica++) {
-            assertThat(sendStatus(clientOf(replica).blockingStub(), "m1")).isEqualTo(Code.INTERNAL_ERROR);
+            assertThat(sendAndGetStatusCode(clientOf(replica).blockingStub(), "m1"))
+                    .isEqualTo(Code.INTERNAL_ERROR);
         }
     }
 
     @Test
-    void callsOfLaterVersionsAreUnsupportedWithOrWithoutALeader() {
+    void unimplementedRpcsReturnUnsupportedWithOrWithoutALeader() {
         var stub = clientOf(1).blockingStub();
 
         List<Status> statuses = List.of(
@@ -485,7 +491,7 @@ final class BrokerClientServerTest {
         group.elect(1);
         var stub = client(1, "").blockingStub();
 
-        assertThat(sendStatus(stub, "m1")).isEqualTo(Code.CLIENT_ID_REQUIRED);
+        assertThat(sendAndGetStatusCode(stub, "m1")).isEqualTo(Code.CLIENT_ID_REQUIRED);
         assertThat(stub.queryRoute(QueryRouteRequest.getDefaultInstance())
                         .getStatus()
                         .getCode())
@@ -505,9 +511,9 @@ final class BrokerClientServerTest {
         SingleReplicaClient client = clientOf(1);
         String longest = "c".repeat(512);
 
-        assertThat(sendStatus(client.stubAs(longest), "m1")).isEqualTo(Code.OK);
+        assertThat(sendAndGetStatusCode(client.stubAs(longest), "m1")).isEqualTo(Code.OK);
         assertThat(client.stubAs(longest + "c")
-                        .sendMessage(SingleReplicaClient.send("m2"))
+                        .sendMessage(SingleReplicaClient.newSendRequest("m2"))
                         .getStatus())
                 .isEqualTo(Statuses.of(Code.BAD_REQUEST, "the client id has 513 characters, and the maximum is 512"));
         assertThat(group.replica(1).clients.isKnown(longest + "c")).isFalse();
@@ -524,7 +530,7 @@ final class BrokerClientServerTest {
         client.stubAs("c0").notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
 
         assertOk(client.stubAs("another").heartbeat(PRODUCER_HEARTBEAT).getStatus());
-        assertThat(sendStatus(client.stubAs("c0"), "m")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendAndGetStatusCode(client.stubAs("c0"), "m")).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
@@ -532,11 +538,11 @@ final class BrokerClientServerTest {
         group.elect(1);
         SingleReplicaClient client = clientOf(1);
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
-            assertThat(sendStatus(client.stubAs("c" + i), "m" + i)).isEqualTo(Code.OK);
+            assertThat(sendAndGetStatusCode(client.stubAs("c" + i), "m" + i)).isEqualTo(Code.OK);
         }
 
         Status rejected = client.stubAs("another")
-                .sendMessage(SingleReplicaClient.send("m"))
+                .sendMessage(SingleReplicaClient.newSendRequest("m"))
                 .getStatus();
 
         assertThat(rejected.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -544,8 +550,8 @@ final class BrokerClientServerTest {
         assertThat(client.stubAs("another").heartbeat(PRODUCER_HEARTBEAT).getStatus())
                 .isEqualTo(rejected);
         assertThat(group.replica(1).clients.isKnown("another")).isFalse();
-        assertThat(sendStatus(client.stubAs("c0"), "again")).isEqualTo(Code.OK);
-        assertThat(sendStatus(clientOf(1).stubAs("another"), "m"))
+        assertThat(sendAndGetStatusCode(client.stubAs("c0"), "again")).isEqualTo(Code.OK);
+        assertThat(sendAndGetStatusCode(clientOf(1).stubAs("another"), "m"))
                 .as("on a connection of its own")
                 .isEqualTo(Code.OK);
     }
@@ -554,10 +560,10 @@ final class BrokerClientServerTest {
     @Test
     void noStateIsKeptForAnUnauthenticatedClient() {
         group.elect(1);
-        group.replica(1).authorizer.denyUntil(() -> false);
+        group.replica(1).authorizer.denyAllUntilSettingsSynced(() -> false);
 
         for (int replica : List.of(1, 2)) {
-            assertThat(sendStatus(client(replica, "stranger").blockingStub(), "m1"))
+            assertThat(sendAndGetStatusCode(client(replica, "stranger").blockingStub(), "m1"))
                     .isEqualTo(Code.HA_NOT_AVAILABLE);
         }
 

@@ -12,13 +12,13 @@ final class ConsumerShutdownDetectorTest {
 
     private final ManualTimers timers = new ManualTimers();
     private final List<String> stoppedClients = new ArrayList<>();
-    private final ConsumerShutdownDetector consumers = new ConsumerShutdownDetector(timers, stoppedClients::add);
+    private final ConsumerShutdownDetector detector = new ConsumerShutdownDetector(timers, stoppedClients::add);
 
     @Test
     void receivesStayOpenWhileAssignmentQueriesContinue() {
         for (int i = 0; i < 20; i++) {
-            consumers.onAssignmentQuery("a");
-            consumers.onAssignmentQuery("a");
+            detector.onAssignmentQuery("a");
+            detector.onAssignmentQuery("a");
             timers.advance(Duration.ofSeconds(5));
         }
 
@@ -27,12 +27,12 @@ final class ConsumerShutdownDetectorTest {
 
     @Test
     void receivesAreCompletedOnceAfterAssignmentQueriesStop() {
-        consumers.onAssignmentQuery("a");
+        detector.onAssignmentQuery("a");
         timers.advance(Duration.ofSeconds(4));
-        consumers.onAssignmentQuery("a");
-        consumers.onAssignmentQuery("b");
+        detector.onAssignmentQuery("a");
+        detector.onAssignmentQuery("b");
         timers.advance(Duration.ofSeconds(5));
-        consumers.onAssignmentQuery("b");
+        detector.onAssignmentQuery("b");
         assertThat(stoppedClients).isEmpty();
 
         timers.advance(Duration.ofMillis(100));
@@ -43,9 +43,9 @@ final class ConsumerShutdownDetectorTest {
 
     @Test
     void newAssignmentQueryRestartsMonitoring() {
-        consumers.onAssignmentQuery("a");
+        detector.onAssignmentQuery("a");
         timers.advance(Duration.ofSeconds(6));
-        consumers.onAssignmentQuery("a");
+        detector.onAssignmentQuery("a");
         timers.advance(Duration.ofSeconds(6));
 
         assertThat(stoppedClients).containsExactly("a", "a");

@@ -67,7 +67,9 @@ final class FakeReplica {
     final int id;
     final FakeLeadership leadership = new FakeLeadership();
     final ClientRegistry clients = new ClientRegistry(
-            0, System::nanoTime, new LeaderMemoryBudget(16 << 20).of(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
+            0,
+            System::nanoTime,
+            new LeaderMemoryBudget(16 << 20).accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
     final ClientLimits clientLimits = ClientLimits.of(64 << 20, 16 << 20, 1000);
     final ClientAuthorizer authorizer = new ClientAuthorizer(SECRET, InstantSource.system(), () -> 0);
     final BrokerClientServer clientServer;
@@ -175,7 +177,7 @@ final class FakeReplica {
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), peerPort),
                 BrokerClientServer.RELAY_FRAME_BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         return builder.addServices(clientServer.relayServices()).build().start();
     }
 
@@ -236,7 +238,7 @@ final class FakeReplica {
 
     private final class Routes implements RouteSource {
         @Override
-        public List<BrokerGroup> routedGroupNames() {
+        public List<BrokerGroup> allBrokerGroups() {
             LeadershipView.View view = leadership.view();
             return List.of(new BrokerGroup(
                     "g1",
@@ -248,9 +250,9 @@ final class FakeReplica {
         }
 
         @Override
-        public List<TopicQueues> placements(String topic) {
+        public List<TopicQueues> queuesPerBrokerGroup(String topic) {
             return topic.equals("known")
-                    ? List.of(new TopicQueues(routedGroupNames().get(0), 4, List.of(MessageType.NORMAL)))
+                    ? List.of(new TopicQueues(allBrokerGroups().get(0), 4, List.of(MessageType.NORMAL)))
                     : List.of();
         }
     }

@@ -12,7 +12,7 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
     private record ScheduledTask(long dueNanos, Runnable action) {}
 
     private final SystemTimeScheduler systemScheduler;
-    private final List<ScheduledTask> delayed = new ArrayList<>();
+    private final List<ScheduledTask> scheduledTasks = new ArrayList<>();
     private volatile OptionalLong frozenAtNanos = OptionalLong.empty();
 
     FreezableTimers(String threadName) {
@@ -33,15 +33,15 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
     }
 
     private synchronized List<ScheduledTask> takeDueTasks(long nowNanos) {
-        List<ScheduledTask> due = delayed.stream()
+        List<ScheduledTask> due = scheduledTasks.stream()
                 .filter(delayed -> delayed.dueNanos - nowNanos <= 0)
                 .toList();
-        delayed.removeAll(due);
+        scheduledTasks.removeAll(due);
         return due;
     }
 
     private synchronized void cancel(ScheduledTask action) {
-        delayed.remove(action);
+        scheduledTasks.remove(action);
     }
 
     @Override
@@ -55,7 +55,7 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
             return systemScheduler.schedule(delayNanos, action);
         }
         ScheduledTask later = new ScheduledTask(nanoTime() + delayNanos, action);
-        delayed.add(later);
+        scheduledTasks.add(later);
         return () -> cancel(later);
     }
 

@@ -50,7 +50,7 @@ final class LeaderlessPortCloserTest {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
         portCloser = new LeaderlessPortCloser(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                address -> ClientListenerFactory.builder(address, tls, ClientLimits.ofProcess(1 << 10))
+                address -> ClientListenerFactory.builder(address, tls, ClientLimits.fromProcessResources(1 << 10))
                         .build(),
                 leadership,
                 catchUp,
@@ -79,7 +79,7 @@ final class LeaderlessPortCloserTest {
     }
 
     @Test
-    void portClosesAfterFiveSecondsWithoutALeaderAndOpensWithTheNext() throws Exception {
+    void portClosesAfterFiveLeaderlessSecondsAndReopensAfterAnElection() throws Exception {
         leadership.becomeLeader(1, 1);
         timers.advance(Duration.ofSeconds(1));
         ManagedChannel client = NettyChannelBuilder.forAddress("127.0.0.1", portCloser.port())
@@ -120,7 +120,7 @@ final class LeaderlessPortCloserTest {
 
     /** Clients have nowhere to go, and the other replica is back in seconds. */
     @Test
-    void portOfALeaderWithoutSuccessorsStaysOpenUntilTheLeaderlessTimeout() {
+    void portStaysOpenUntilTheTimeoutIfNoOtherReplicaCanLead() {
         otherReplicasCanLead = false;
         leadership.becomeLeader(4, 1);
         timers.advance(Duration.ofSeconds(1));

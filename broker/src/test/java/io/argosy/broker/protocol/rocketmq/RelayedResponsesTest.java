@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import static io.argosy.broker.TestProtos.assertOk;
-import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendStatus;
+import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendAndGetStatusCode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -41,7 +41,8 @@ final class RelayedResponsesTest {
         client = new SingleReplicaClient(group.replica(1).clientServer.port(), "c1");
         for (int i = 0; i < MESSAGES; i++) {
             SendMessageResponse sent = client.blockingStub()
-                    .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(new byte[BODY_BYTES])));
+                    .sendMessage(
+                            SingleReplicaClient.newSendRequest("m" + i, ByteString.copyFrom(new byte[BODY_BYTES])));
             assertOk(sent.getStatus());
         }
     }
@@ -88,17 +89,17 @@ final class RelayedResponsesTest {
                 .next();
 
         assertThat(first.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(sendStatus(client.blockingStub(), "small")).isEqualTo(Code.OK);
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "small")).isEqualTo(Code.OK);
     }
 
     @Test
     void leaderWithoutMemoryForARequestRejectsIt() {
         requestBudget(2).forceReserve(requestBudget(2).capacityBytes());
 
-        assertThat(sendStatus(client.blockingStub(), "more")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "more")).isEqualTo(Code.TOO_MANY_REQUESTS);
         requestBudget(2).release(requestBudget(2).capacityBytes());
 
-        assertThat(sendStatus(client.blockingStub(), "more")).isEqualTo(Code.OK);
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "more")).isEqualTo(Code.OK);
         assertThat(requestBudget(2).usedBytes()).isZero();
     }
 

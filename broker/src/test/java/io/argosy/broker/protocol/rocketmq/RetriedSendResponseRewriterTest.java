@@ -28,7 +28,7 @@ final class RetriedSendResponseRewriterTest {
                 .build();
 
         SendMessageResponse told =
-                SendMessageResponse.parseFrom(RetriedSendResponseRewriter.of(response.toByteString()));
+                SendMessageResponse.parseFrom(RetriedSendResponseRewriter.rewrite(response.toByteString()));
 
         assertThat(told.getStatus()).isEqualTo(response.getStatus());
         assertThat(told.getEntries(0)).isEqualTo(response.getEntries(0));

@@ -72,11 +72,11 @@ final class SingleReplicaClient {
         return headers;
     }
 
-    static SendMessageRequest send(String id) {
-        return send(id, ByteString.copyFromUtf8("body of " + id));
+    static SendMessageRequest newSendRequest(String id) {
+        return newSendRequest(id, ByteString.copyFromUtf8("body of " + id));
     }
 
-    static SendMessageRequest send(String id, ByteString body) {
+    static SendMessageRequest newSendRequest(String id, ByteString body) {
         return sendRequest(Message.newBuilder()
                 .setTopic(resource("known"))
                 .setSystemProperties(propertiesWithId(id))
@@ -87,7 +87,7 @@ final class SingleReplicaClient {
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
     }
 
-    static Code sendStatus(MessagingServiceGrpc.MessagingServiceBlockingStub stub, String id) {
-        return stub.sendMessage(send(id)).getStatus().getCode();
+    static Code sendAndGetStatusCode(MessagingServiceGrpc.MessagingServiceBlockingStub stub, String id) {
+        return stub.sendMessage(newSendRequest(id)).getStatus().getCode();
     }
 }

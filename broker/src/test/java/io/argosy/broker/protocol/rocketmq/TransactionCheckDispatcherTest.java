@@ -42,7 +42,7 @@ class TransactionCheckDispatcherTest {
                 }
 
                 @Override
-                public OfferResult offer(
+                public OfferResult trySendCommand(
                         String client,
                         String user,
                         TelemetryCommand command,

@@ -34,12 +34,12 @@ import java.util.concurrent.TimeUnit;
 public record TextProtocol(BrokerServices services) implements ClientProtocol {
 
     public static final QueueName QUEUE = new QueueName("text", 0);
-    public static final MethodDescriptor<StringValue, Int64Value> PUBLISH =
-            method("Text/Publish", StringValue.of(""), Int64Value.of(0));
-    public static final MethodDescriptor<Int64Value, StringValue> FETCH =
-            method("Text/Fetch", Int64Value.of(0), StringValue.of(""));
+    public static final MethodDescriptor<StringValue, Int64Value> PUBLISH_METHOD =
+            methodDescriptor("Text/Publish", StringValue.of(""), Int64Value.of(0));
+    public static final MethodDescriptor<Int64Value, StringValue> FETCH_METHOD =
+            methodDescriptor("Text/Fetch", Int64Value.of(0), StringValue.of(""));
 
-    private static <Q extends AbstractMessage, R extends AbstractMessage> MethodDescriptor<Q, R> method(
+    private static <Q extends AbstractMessage, R extends AbstractMessage> MethodDescriptor<Q, R> methodDescriptor(
             String name, Q request, R response) {
         return MethodDescriptor.newBuilder(marshaller(request), marshaller(response))
                 .setType(MethodDescriptor.MethodType.UNARY)
@@ -50,8 +50,8 @@ public record TextProtocol(BrokerServices services) implements ClientProtocol {
     @Override
     public ServerServiceDefinition definition() {
         return ServerServiceDefinition.builder("Text")
-                .addMethod(PUBLISH, asyncUnaryCall(this::publish))
-                .addMethod(FETCH, asyncUnaryCall(this::fetch))
+                .addMethod(PUBLISH_METHOD, asyncUnaryCall(this::publish))
+                .addMethod(FETCH_METHOD, asyncUnaryCall(this::fetch))
                 .build();
     }
 

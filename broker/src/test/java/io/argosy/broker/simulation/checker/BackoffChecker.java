@@ -14,7 +14,7 @@ final class BackoffChecker {
     private static final int FAILED_MESSAGES_BEFORE_BACKOFF = 5;
     private static final long FAILING_BEFORE_BACKOFF_MILLIS = 30_000;
     private static final long PROBE_INTERVAL_MILLIS = 10_000;
-    private static final long TRANSIT_MILLIS = 4_500;
+    private static final long RESPONSE_DELAY_MILLIS_MAX = 4_500;
 
     /** The time by which a new leader is certainly elected. */
     private static final long ELECTION_MILLIS = 20_000;
@@ -22,7 +22,7 @@ final class BackoffChecker {
     /** The deliveries allowed per probe interval. The responses of adjacent probes may be delayed into it. */
     private static final int OBSERVATIONS_MAX = 3;
 
-    private record Observation(long millis, int attempt) {}
+    private record Observation(long observedAtMillis, int attempt) {}
 
     /** The failures under one leader since the last success. */
     private static final class FailureStreak {
@@ -34,7 +34,7 @@ final class BackoffChecker {
         /** Returns whether the message was delivered during the backoff. */
         boolean isProbeDelivery(String id) {
             Observation last = observations.get(id);
-            return last != null && last.millis >= backoffStartMillis;
+            return last != null && last.observedAtMillis >= backoffStartMillis;
         }
     }
 
@@ -48,51 +48,51 @@ final class BackoffChecker {
     private record Success(long sentMillis, long confirmedMillis) {}
 
     /** By group and topic: the latest success. */
-    private final Map<String, Success> successes = new HashMap<>();
+    private final Map<String, Success> lastSuccessByGroupTopic = new HashMap<>();
 
     /** By group and message: when its first acknowledgement was sent. */
     private final Map<String, Long> acknowledgedMillis = new HashMap<>();
 
-    private final Set<String> backoffGroups = new HashSet<>();
+    private final Set<String> groupsWithBackoffEnabled = new HashSet<>();
     private final Set<String> deadLetterRequestedIds = new HashSet<>();
     private long leaderReadyMillis;
 
     void enableBackoff(String group) {
-        backoffGroups.add(group);
+        groupsWithBackoffEnabled.add(group);
     }
 
-    private static String key(String group, String topic) {
+    private static String groupTopicKey(String group, String topic) {
         return group + "/" + topic;
     }
 
     boolean isBackingOff(long now, String group, String topic) {
-        FailureStreak known = failureStreaks.get(key(group, topic));
+        FailureStreak known = failureStreaks.get(groupTopicKey(group, topic));
         return known != null && now >= known.backoffStartMillis;
     }
 
     void onDelivered(long now, String group, String topic, String id, int attempt) {
-        if (!backoffGroups.contains(group)
+        if (!groupsWithBackoffEnabled.contains(group)
                 || now < leaderReadyMillis
-                || inFlightAcks.getOrDefault(key(group, topic), 0) > 0) {
+                || inFlightAcks.getOrDefault(groupTopicKey(group, topic), 0) > 0) {
             return;
         }
-        FailureStreak known = failureStreaks.computeIfAbsent(key(group, topic), first -> new FailureStreak());
+        FailureStreak known = failureStreaks.computeIfAbsent(groupTopicKey(group, topic), first -> new FailureStreak());
         Observation before = known.observations.put(id, new Observation(now, attempt));
         if (before != null && attempt > before.attempt) {
-            if (before.millis >= known.backoffStartMillis) {
+            if (before.observedAtMillis >= known.backoffStartMillis) {
                 throw new RuleViolation(Rule.BACKOFF, id, "an attempt of " + id + " counts, and " + group + " waits");
             }
             if (known.failedMessageIds.isEmpty()) {
                 known.firstFailureMillis = now;
             }
             if (known.failedMessageIds.add(id) && known.failedMessageIds.size() == FAILED_MESSAGES_BEFORE_BACKOFF) {
-                known.backoffStartMillis =
-                        Math.max(now, known.firstFailureMillis + FAILING_BEFORE_BACKOFF_MILLIS) + TRANSIT_MILLIS;
+                known.backoffStartMillis = Math.max(now, known.firstFailureMillis + FAILING_BEFORE_BACKOFF_MILLIS)
+                        + RESPONSE_DELAY_MILLIS_MAX;
             }
         }
         long lately = known.observations.values().stream()
                 .filter(observation ->
-                        observation.millis >= Math.max(known.backoffStartMillis, now - PROBE_INTERVAL_MILLIS))
+                        observation.observedAtMillis >= Math.max(known.backoffStartMillis, now - PROBE_INTERVAL_MILLIS))
                 .count();
         if (lately > OBSERVATIONS_MAX) {
             throw new RuleViolation(
@@ -100,28 +100,30 @@ final class BackoffChecker {
         }
     }
 
-    void onSuccess(long now, String group, String topic, String id) {
-        if (backoffGroups.contains(group)) {
-            successes.put(key(group, topic), new Success(acknowledgedMillis.getOrDefault(key(group, id), 0L), now));
+    void onConsumeSucceeded(long now, String group, String topic, String id) {
+        if (groupsWithBackoffEnabled.contains(group)) {
+            lastSuccessByGroupTopic.put(
+                    groupTopicKey(group, topic),
+                    new Success(acknowledgedMillis.getOrDefault(groupTopicKey(group, id), 0L), now));
         }
     }
 
     /** Returns whether the group cannot have backed off during the interval, because a message succeeded just before. */
     boolean cannotHaveBackedOff(String group, String topic, long fromMillis, long toMillis) {
-        Success last = successes.get(key(group, topic));
+        Success last = lastSuccessByGroupTopic.get(groupTopicKey(group, topic));
         return last != null
                 && last.confirmedMillis < fromMillis
                 && toMillis < last.sentMillis + FAILING_BEFORE_BACKOFF_MILLIS;
     }
 
     void onAckSent(long now, String group, String topic, String id) {
-        acknowledgedMillis.putIfAbsent(key(group, id), now);
-        inFlightAcks.merge(key(group, topic), 1, Integer::sum);
-        failureStreaks.remove(key(group, topic));
+        acknowledgedMillis.putIfAbsent(groupTopicKey(group, id), now);
+        inFlightAcks.merge(groupTopicKey(group, topic), 1, Integer::sum);
+        failureStreaks.remove(groupTopicKey(group, topic));
     }
 
     void onAcked(String group, String topic) {
-        inFlightAcks.merge(key(group, topic), -1, Integer::sum);
+        inFlightAcks.merge(groupTopicKey(group, topic), -1, Integer::sum);
     }
 
     /** The next leader counts failures from zero. */
@@ -136,7 +138,7 @@ final class BackoffChecker {
 
     void onDeadLettered(String group, String topic, String id) {
         // If the log stalls, a message may be dead-lettered long after its last attempt.
-        FailureStreak known = failureStreaks.get(key(group, topic));
+        FailureStreak known = failureStreaks.get(groupTopicKey(group, topic));
         if (known != null && known.isProbeDelivery(id) && !deadLetterRequestedIds.contains(id)) {
             throw new RuleViolation(Rule.BACKOFF, id, id + " is a dead letter, and " + group + " waits");
         }

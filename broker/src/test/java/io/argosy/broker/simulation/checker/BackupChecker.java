@@ -25,7 +25,7 @@ public final class BackupChecker {
     }
 
     /** @param committed whether the entry in the journal equals the committed entry of that index */
-    public void onJournaled(long index, boolean committed) {
+    public void onEntryFoundInJournal(long index, boolean committed) {
         require(committed, Rule.BACKUP_PREFIX, "entry " + index + " of the journal is not the committed entry");
         archivedIndexes.set((int) index);
     }
@@ -35,7 +35,7 @@ public final class BackupChecker {
     }
 
     /** The log is at the hard threshold, so a trim may pass the backup. */
-    public void allowGap(long nowMillis) {
+    public void allowBackupGap(long nowMillis) {
         gapAllowedUntilMillis = nowMillis + TRIM_DELAY_MILLIS_MAX;
     }
 

@@ -23,7 +23,7 @@ public final class DeletionChecker {
      */
     public record Counts(long deletedWithoutConsumerGroup, Map<String, Map<Integer, Long>> deletedByGroupAndQueue) {}
 
-    private record Report(Counts counts, long deletedCount, long millis) {}
+    private record Report(Counts counts, long deletedCount, long reportedAtMillis) {}
 
     private record Delivery(String group, String id) {}
 
@@ -31,8 +31,8 @@ public final class DeletionChecker {
     private final DeliveryChecker deliveryChecker;
     private final Map<String, Report> lastReports = new HashMap<>();
     private final Map<String, Map<Integer, Long>> minOffsets = new HashMap<>();
-    private final Map<Delivery, Position> deletedUnread = new HashMap<>();
-    private final Map<Delivery, Position> deletedRead = new HashMap<>();
+    private final Map<Delivery, Position> deletedUnconsumedMessages = new HashMap<>();
+    private final Map<Delivery, Position> deletedConsumedMessages = new HashMap<>();
     private final Set<Delivery> possiblyAcked = new HashSet<>();
 
     DeletionChecker(SendChecker sends, DeliveryChecker deliveryChecker) {
@@ -46,7 +46,7 @@ public final class DeletionChecker {
     }
 
     /** The messages below the offset are deleted. Call it before {@link DeliveryChecker#minOffsets}. */
-    void deleted(String topic, int queue, long offset) {
+    void onMessagesDeletedBelow(String topic, int queue, long offset) {
         Map<Integer, Long> queues = minOffsets.computeIfAbsent(topic, any -> new HashMap<>());
         long from = queues.getOrDefault(queue, 0L);
         queues.put(queue, Math.max(from, offset));
@@ -64,16 +64,16 @@ public final class DeletionChecker {
     /** Consumer groups that are missing from the last report start after the deleted message. */
     private void classifyAsReadOrUnread(SendRecord send, Position position, Report last) {
         for (String group : last.counts.deletedByGroupAndQueue.keySet()) {
-            if (deliveryChecker.isUnconsumedSince(group, send, last.millis)) {
-                deletedUnread.put(new Delivery(group, send.sent.id()), position);
-            } else if (deliveryChecker.wasConsumedBefore(group, send, last.millis)) {
-                deletedRead.put(new Delivery(group, send.sent.id()), position);
+            if (deliveryChecker.isUnconsumedSince(group, send, last.reportedAtMillis)) {
+                deletedUnconsumedMessages.put(new Delivery(group, send.sent.id()), position);
+            } else if (deliveryChecker.wasConsumedBefore(group, send, last.reportedAtMillis)) {
+                deletedConsumedMessages.put(new Delivery(group, send.sent.id()), position);
             }
         }
     }
 
     /** Checks the counts of the replicas that have applied the whole log. */
-    void checkCounts(long now, String topic, List<Counts> ofReplicas) {
+    void checkDeletionCounts(long now, String topic, List<Counts> ofReplicas) {
         Counts counts = ofReplicas.get(0);
         if (!ofReplicas.stream().allMatch(counts::equals)) {
             throw new RuleViolation(
@@ -101,9 +101,9 @@ public final class DeletionChecker {
     }
 
     private void checkUnreadDeletionCount(String group, String topic, int queue, long deleted, long count) {
-        deletedUnread.keySet().removeAll(possiblyAcked);
-        List<String> unread = deletedMessageIds(deletedUnread, group, topic, queue);
-        List<String> read = deletedMessageIds(deletedRead, group, topic, queue);
+        deletedUnconsumedMessages.keySet().removeAll(possiblyAcked);
+        List<String> unread = deletedMessageIds(deletedUnconsumedMessages, group, topic, queue);
+        List<String> read = deletedMessageIds(deletedConsumedMessages, group, topic, queue);
         if (count < unread.size() || count > deleted - read.size()) {
             throw new RuleViolation(
                     Rule.COUNTED,

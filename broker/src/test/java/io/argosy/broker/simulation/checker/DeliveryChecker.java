@@ -21,10 +21,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static final long RESPONSE_IN_DOUBT_MILLIS = 4_500;
 
     /** The maximum time from a leader's decision to its arrival at the client, including log stalls. */
-    private static final long TRANSIT_MILLIS = 4_500;
+    private static final long RESPONSE_DELAY_MILLIS_MAX = 4_500;
 
     /** The same in a healthy cluster. */
-    private static final long HEALTHY_TRANSIT_MILLIS = 50;
+    private static final long HEALTHY_RESPONSE_DELAY_MILLIS_MAX = 50;
 
     /** A leader may apply a message later than other replicas, and start to read the queue in between. */
     private static final long APPLY_LAG_MILLIS = 1_000;
@@ -58,8 +58,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         /** Whether the broker must accept its acknowledgements after the lease has expired. */
         boolean mayAcknowledgeLate;
 
-        boolean gone;
-        long goneMillis = Long.MAX_VALUE;
+        boolean exited;
+        long consideredGoneAtMillis = Long.MAX_VALUE;
         /** The first disconnect since the consumer's last response. */
         long disconnectedMillis = -1;
 
@@ -67,14 +67,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         /** The time of the last response. A request proves nothing, because it may wait at a paused replica. */
         long lastResponseMillis;
 
-        long polledMillis;
+        long lastPollMillis;
 
         /** The additional latency of responses to this consumer. */
         long extraDelayMillis;
 
         /** Returns whether the broker may consider the consumer gone. */
         boolean mayBeExpired(long now) {
-            return gone
+            return exited
                     || (disconnectedMillis >= 0
                             && lastResponseMillis <= disconnectedMillis
                             && now - disconnectedMillis > CLIENT_EXPIRY_MILLIS);
@@ -82,7 +82,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
         /** The consumer may have reached only a partitioned leader. */
         boolean mayHaveLeftUndetected() {
-            return gone && lastResponseMillis == 0;
+            return exited && lastResponseMillis == 0;
         }
 
         Reader(long startMillis, String name, String group, Map<String, Set<String>> tagsByTopic) {
@@ -109,9 +109,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         long expiryMillis;
         boolean finished;
         /** Whether it is decided if this delivery counts as a failure. */
-        boolean outcomeCounted;
+        boolean failureCountingDecided;
 
-        boolean inDoubt;
+        boolean possiblyUnknownToBroker;
         /** The consumer has reported an outcome, which may have reached the broker. */
         boolean outcomeReported;
         /** An operator reset the offsets at about the time of the delivery. */
@@ -133,7 +133,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
         /** Returns whether the broker must have known of this lease in all its recent decisions. */
         boolean isKnownToBroker(long now) {
-            return isActive(now + TRANSIT_MILLIS) && !inDoubt && !reader.mayBeExpired(now);
+            return isActive(now + RESPONSE_DELAY_MILLIS_MAX) && !possiblyUnknownToBroker && !reader.mayBeExpired(now);
         }
     }
 
@@ -141,7 +141,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
      * A message that a consumer held when an operator moved its consumer group, or when another consumer acknowledged it
      * late. The message group waits until the consumer has finished.
      */
-    private record HeldDuringSeek(SendRecord send, HeldLease hold) {}
+    private record HeldDuringSeek(SendRecord send, HeldLease lease) {}
 
     private enum Done {
         NO,
@@ -153,15 +153,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static final class DeliveryState {
         final List<HeldLease> leases = new ArrayList<>();
         Done done = Done.NO;
-        boolean deadLetter;
+        boolean deadLettered;
         /** The message was dead-lettered because retention was about to delete it. */
         boolean expired;
 
         long deadLetterMillis;
         /** The message is below the offset of the last seek. */
-        boolean skipped;
+        boolean skippedBySeek;
 
-        long doneMillis;
+        long completedAtMillis;
         int failureCount;
         /** Responses that have arrived at a consumer that is still paused. */
         int unprocessedResponses;
@@ -170,7 +170,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         boolean mayHaveCrashedConsumer;
 
         /** The number of consumers that crashed while they held only this message. */
-        int consumerExitCount;
+        int consumerCrashCount;
 
         /** The time of the negative acknowledgement that ended the last delivery; -1 if none did. */
         long nackedMillis = -1;
@@ -220,10 +220,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             return deliveriesById.computeIfAbsent(id, absent -> new DeliveryState());
         }
 
-        Stream<HeldLease> holds() {
+        Stream<HeldLease> heldLeases() {
             return Stream.concat(
                     deliveriesById.values().stream().flatMap(delivery -> delivery.leases.stream()),
-                    heldDuringSeek.stream().map(HeldDuringSeek::hold));
+                    heldDuringSeek.stream().map(HeldDuringSeek::lease));
         }
 
         void onOutcomeReported(String reader, String id) {
@@ -231,7 +231,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                             deliveryState(id).leases.stream(),
                             heldDuringSeek.stream()
                                     .filter(seek -> seek.send.sent.id().equals(id))
-                                    .map(HeldDuringSeek::hold))
+                                    .map(HeldDuringSeek::lease))
                     .filter(hold -> hold.reader.name.equals(reader))
                     .forEach(hold -> hold.outcomeReported = true);
         }
@@ -255,7 +255,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** The time from which no known fault or pause keeps the leader from serving consumers. */
     private long leaderServingSinceMillis;
 
-    private final Map<String, List<SendRecord>> messageGroups = new HashMap<>();
+    private final Map<String, List<SendRecord>> sendsByMessageGroup = new HashMap<>();
     /** By topic and message group. */
     private final Map<String, String> queueByMessageGroup = new HashMap<>();
 
@@ -310,7 +310,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         send.sent.id() + " is stored in " + position.queueName() + ", but its message group in "
                                 + queue);
             }
-            messageGroups
+            sendsByMessageGroup
                     .computeIfAbsent(position.queueName() + "/" + send.sent.messageGroup(), name -> new ArrayList<>())
                     .add(send);
         }
@@ -323,10 +323,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** Returns whether the message is redriven from a dead-letter queue. If so, resets its delivery state. */
     boolean onRedriven(String id) {
         boolean redriven = groups.values().stream()
-                .anyMatch(group -> group.redriveRequested && group.deliveryState(id).deadLetter);
+                .anyMatch(group -> group.redriveRequested && group.deliveryState(id).deadLettered);
         if (redriven) {
             groups.values().forEach(group -> group.deliveriesById.remove(id));
-            messageGroups
+            sendsByMessageGroup
                     .values()
                     .forEach(members -> members.removeIf(send -> send.sent.id().equals(id)));
         }
@@ -334,25 +334,25 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void onPollStarted(long now, String reader, String topic) {
-        reader(reader).polledMillis = now;
+        reader(reader).lastPollMillis = now;
         group(reader(reader).group).firstPollMillisByTopic.putIfAbsent(topic, now);
     }
 
     private void markAlive(long now, Reader reader) {
         if (reader.mayBeExpired(now)) {
             // Its messages may have been redelivered to other consumers.
-            leasesOf(reader).forEach(hold -> hold.inDoubt = true);
+            leasesOf(reader).forEach(hold -> hold.possiblyUnknownToBroker = true);
         }
         reader.lastResponseMillis = now;
     }
 
-    void onFirstResponse(long now, String reader, String topic) {
+    void onFirstPollResponse(long now, String reader, String topic) {
         markAlive(now, reader(reader));
         group(reader(reader).group).firstResponseMillisByTopic.putIfAbsent(topic, now);
     }
 
     void onDelivered(long now, long arrivedMillis, String name, Map<String, String> handles, long untilMillis) {
-        orderViolations.check(now);
+        orderViolations.throwIfReorderingConfirmed(now);
         Reader reader = reader(name);
         Group group = group(reader.group);
         Set<String> ahead = new HashSet<>();
@@ -364,24 +364,25 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             group.lost.onReceived(id, handle);
             delivery.nackedMillis = -1;
             // A consumer that was paused may process a response whose leases have ended.
-            if (now - arrivedMillis >= TRANSIT_MILLIS) {
+            if (now - arrivedMillis >= RESPONSE_DELAY_MILLIS_MAX) {
                 delivery.failureCount++;
             } else if (!group.seekingTopics.contains(position.topic())) {
                 checkDelivery(now, arrivedMillis, reader, group, send, position, delivery, ahead);
             }
             HeldLease hold = new HeldLease(reader, handle, arrivedMillis, now, untilMillis);
             delivery.leases.forEach(earlier -> {
-                if (!earlier.outcomeCounted) {
-                    earlier.outcomeCounted = true;
+                if (!earlier.failureCountingDecided) {
+                    earlier.failureCountingDecided = true;
                     earlier.finished = true;
                     delivery.failureCount++;
                 }
             });
             // The response may have been sent before the seek.
-            hold.racesWithSeek = group.lastSeekMillis > 0 && arrivedMillis < group.lastSeekMillis + TRANSIT_MILLIS;
+            hold.racesWithSeek =
+                    group.lastSeekMillis > 0 && arrivedMillis < group.lastSeekMillis + RESPONSE_DELAY_MILLIS_MAX;
             hold.finished = hold.racesWithSeek;
-            hold.inDoubt = arrivedMillis <= reader.lastDisconnectedMillis
-                    || arrivedMillis <= replicaLostMillis + TRANSIT_MILLIS;
+            hold.possiblyUnknownToBroker = arrivedMillis <= reader.lastDisconnectedMillis
+                    || arrivedMillis <= replicaLostMillis + RESPONSE_DELAY_MILLIS_MAX;
             delivery.leases.add(hold);
             delivery.unprocessedResponses--;
             ahead.add(id);
@@ -395,7 +396,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .onSent(id, new LostResponses.Response(name, handle, now, now + leaseMillis)));
     }
 
-    void allowDelayUntil(long untilMillis) {
+    void allowDeliveryDelayUntil(long untilMillis) {
         leaderServingSinceMillis = Math.max(leaderServingSinceMillis, untilMillis);
     }
 
@@ -403,7 +404,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onPolled(String name, String topic, long polledMillis, long arrivedMillis) {
         Reader reader = reader(name);
         Group group = group(reader.group);
-        long waitingMillis = arrivedMillis - reader.extraDelayMillis - TRANSIT_MILLIS;
+        long waitingMillis = arrivedMillis - reader.extraDelayMillis - RESPONSE_DELAY_MILLIS_MAX;
         if (waitingMillis <= Math.max(polledMillis, leaderServingSinceMillis)) {
             return;
         }
@@ -420,7 +421,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         Rule.LOST_RESPONSE,
                         id,
                         name + " of " + reader.group + " polls and does not get " + id + ", whose response to "
-                                + lost.get().reader() + " was lost at "
+                                + lost.get().consumerName() + " was lost at "
                                 + lost.get().sentMillis() + " ms");
             }
             if (lost.isEmpty()
@@ -438,7 +439,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static boolean isVisibleSince(DeliveryState delivery, SendRecord send, long millis) {
         return delivery.leases.isEmpty()
                 ? send.position.orElseThrow().enqueuedMillis() < millis
-                : delivery.nackedMillis >= 0 && delivery.nackedMillis + TRANSIT_MILLIS < millis;
+                : delivery.nackedMillis >= 0 && delivery.nackedMillis + RESPONSE_DELAY_MILLIS_MAX < millis;
     }
 
     /** Returns whether nothing but a lease of its own can keep the message from the consumer. */
@@ -455,18 +456,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             return false;
         }
         long offset = send.position.get().offset();
-        return messageGroup(send, send.position.get()).stream()
+        return messagesInSameMessageGroup(send, send.position.get()).stream()
                 .filter(other -> other != send)
                 .noneMatch(other -> isInFlight(group, other)
                         || lostResponseLeaseExpiryMillis(group, other) > lostResponseLeaseExpiryMillis(group, send)
                         || (other.position.orElseThrow().offset() < offset
                                 && group.deliveryState(other.sent.id()).done != Done.YES
-                                && !group.deliveryState(other.sent.id()).deadLetter));
+                                && !group.deliveryState(other.sent.id()).deadLettered));
     }
 
     private static boolean isInFlight(Group group, SendRecord send) {
         return group.deliveryState(send.sent.id()).leases.stream().anyMatch(hold -> !hold.finished)
-                || group.heldDuringSeek.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
+                || group.heldDuringSeek.stream().anyMatch(left -> left.send == send && !left.lease.outcomeReported);
     }
 
     private static long lostResponseLeaseExpiryMillis(Group group, SendRecord send) {
@@ -482,7 +483,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .responseOf(send.sent.id())
                 .filter(lost -> lost.leaseExpiryMillis() - lost.sentMillis() > LEASE_EXPIRY_WAIT_MILLIS_MAX
                         && now < lost.leaseExpiryMillis()
-                        && !reader(lost.reader()).gone)
+                        && !reader(lost.consumerName()).exited)
                 .isPresent();
     }
 
@@ -497,7 +498,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** The output of an atomic send that acknowledges the message is stored. */
-    void onOutputStored(String groupName, String id) {
+    void onAtomicSendOutputStored(String groupName, String id) {
         Group group = group(groupName);
         boolean replayed = group.seekStartMillis.containsKey(topicOf(id)) || group.redriveRequested;
         if (++group.deliveryState(id).atomicOutputCount > 1 && !replayed) {
@@ -511,7 +512,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void onLateResponse(String name, String id, String handle) {
-        leaseOf(name, id, handle).ifPresent(hold -> hold.inDoubt = true);
+        leaseOf(name, id, handle).ifPresent(hold -> hold.possiblyUnknownToBroker = true);
     }
 
     /** @param came when the response reached the consumer, which may have been paused since */
@@ -530,23 +531,24 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             throw new RuleViolation(
                     Rule.FILTERED, id, gets + " with the tag '" + send.sent.tag() + "', and did not ask for it");
         }
-        if (group.paused && came - group.pausedMillis > TRANSIT_MILLIS) {
+        if (group.paused && came - group.pausedMillis > RESPONSE_DELAY_MILLIS_MAX) {
             throw new RuleViolation(Rule.PAUSED, id, gets + " during a pause");
         }
         // A response of an earlier leader may arrive through a replica that was paused.
-        boolean late = came - replicaLostMillis <= TRANSIT_MILLIS;
-        boolean maybeBeforeSeek = group.lastSeekMillis > 0 && came - group.lastSeekMillis <= TRANSIT_MILLIS;
-        if (delivery.deadLetter
-                && came - delivery.deadLetterMillis > HEALTHY_TRANSIT_MILLIS + reader.extraDelayMillis
+        boolean late = came - replicaLostMillis <= RESPONSE_DELAY_MILLIS_MAX;
+        boolean maybeBeforeSeek = group.lastSeekMillis > 0 && came - group.lastSeekMillis <= RESPONSE_DELAY_MILLIS_MAX;
+        if (delivery.deadLettered
+                && came - delivery.deadLetterMillis > HEALTHY_RESPONSE_DELAY_MILLIS_MAX + reader.extraDelayMillis
                 && !late
                 && !maybeBeforeSeek) {
             throw new RuleViolation(Rule.DLQ_ONCE, id, gets + ", which is a dead letter");
         }
-        if (delivery.skipped && came - group.lastSeekMillis > TRANSIT_MILLIS) {
+        if (delivery.skippedBySeek && came - group.lastSeekMillis > RESPONSE_DELAY_MILLIS_MAX) {
             throw new RuleViolation(Rule.OFFSET_RESET, id, gets + ", which is below the offset of the last seek");
         }
-        boolean maybeBeforeAck = delivery.acknowledgedLate && came - delivery.doneMillis <= TRANSIT_MILLIS;
-        if (delivery.done == Done.YES && !delivery.skipped && !maybeBeforeSeek && !late && !maybeBeforeAck) {
+        boolean maybeBeforeAck =
+                delivery.acknowledgedLate && came - delivery.completedAtMillis <= RESPONSE_DELAY_MILLIS_MAX;
+        if (delivery.done == Done.YES && !delivery.skippedBySeek && !maybeBeforeSeek && !late && !maybeBeforeAck) {
             throw new RuleViolation(Rule.NO_REDELIVERY, id, gets + ", which the group has acknowledged");
         }
         Long asked = group.firstPollMillisByTopic.get(position.topic());
@@ -565,21 +567,21 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
         }
         for (HeldDuringSeek left : group.heldDuringSeek) {
-            if (blocksDelivery(left, send) && !left.hold.outcomeReported && left.hold.isKnownToBroker(now)) {
+            if (blocksDelivery(left, send) && !left.lease.outcomeReported && left.lease.isKnownToBroker(now)) {
                 throw new RuleViolation(
                         Rule.FIFO_ORDER,
                         id,
-                        gets + ", but " + left.hold.reader.name + " has " + left.send.sent.id()
+                        gets + ", but " + left.lease.reader.name + " has " + left.send.sent.id()
                                 + " of the same message group since before a seek or a late acknowledgement");
             }
         }
-        for (SendRecord before : messageGroup(send, position)) {
+        for (SendRecord before : messagesInSameMessageGroup(send, position)) {
             if (!maybeBeforeSeek
                     && before.position.orElseThrow().offset() < position.offset()
                     && !ahead.contains(before.sent.id())
                     && hasOnlineSubscriber(group, before)
                     && mustBeConsumedBeforeSuccessors(group, before)) {
-                orderViolations.add(
+                orderViolations.addSuspectedReordering(
                         now,
                         () -> isDeleted(group, before),
                         new RuleViolation(
@@ -591,14 +593,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** Returns the stored messages of the same message group, in offset order. */
-    private List<SendRecord> messageGroup(SendRecord send, Position position) {
-        return messageGroups.getOrDefault(position.queueName() + "/" + send.sent.messageGroup(), List.of());
+    private List<SendRecord> messagesInSameMessageGroup(SendRecord send, Position position) {
+        return sendsByMessageGroup.getOrDefault(position.queueName() + "/" + send.sent.messageGroup(), List.of());
     }
 
     private boolean blocksDelivery(HeldDuringSeek left, SendRecord send) {
         Position position = left.send.position.orElseThrow();
         return position.offset() >= onTrimmed(position.queueName())
-                && messageGroup(send, send.position.orElseThrow()).contains(left.send);
+                && messagesInSameMessageGroup(send, send.position.orElseThrow()).contains(left.send);
     }
 
     private boolean isDeleted(Group group, SendRecord send) {
@@ -609,7 +611,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private boolean mustBeConsumedBeforeSuccessors(Group group, SendRecord send) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
         return delivery.done == Done.NO
-                && !delivery.deadLetter
+                && !delivery.deadLettered
                 && isInConsumableOffsetRange(group, send)
                 && hasSubscriber(group, send);
     }
@@ -630,7 +632,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** A message that only offline consumers subscribe to blocks no other message. */
     private boolean hasOnlineSubscriber(Group group, SendRecord send) {
         return readers.values().stream()
-                .anyMatch(reader -> !reader.gone && group(reader.group) == group && reader.subscribesTo(send.sent));
+                .anyMatch(reader -> !reader.exited && group(reader.group) == group && reader.subscribesTo(send.sent));
     }
 
     /** Returns whether a consumer subscribed before the message could be skipped, even if it is offline now. */
@@ -643,14 +645,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .toList();
         // The broker does not know a new consumer yet. That matters only if another filter excludes the message.
         Predicate<Reader> subscribes = reader -> reader.subscribesTo(send.sent);
-        Predicate<Reader> known = reader -> reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis)
-                && !reader.mayHaveLeftUndetected();
+        Predicate<Reader> known =
+                reader -> reader.registeredMillis <= Math.min(decidedMillis, reader.consideredGoneAtMillis)
+                        && !reader.mayHaveLeftUndetected();
         return !all.isEmpty()
                 && (all.stream().allMatch(subscribes) || all.stream().anyMatch(known.and(subscribes)));
     }
 
     private Stream<HeldLease> leasesOf(Reader reader) {
-        return group(reader.group).holds().filter(hold -> hold.reader == reader);
+        return group(reader.group).heldLeases().filter(hold -> hold.reader == reader);
     }
 
     private Optional<HeldLease> leaseOf(String name, String id, String handle) {
@@ -689,7 +692,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         leaseOf(name, id, handle).ifPresent(hold -> {
             delivery.nackedMillis = hold.isKnownToBroker(now) ? now : -1;
             hold.finished = true;
-            hold.outcomeCounted = true;
+            hold.failureCountingDecided = true;
         });
         if (!backoffChecker.isBackingOff(now, reader(name).group, topicOf(id))
                 || backoffMayEndSoon(reader(name).group)) {
@@ -700,7 +703,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Another consumer may succeed, and end the backoff, before the nack reaches the leader. */
     private boolean backoffMayEndSoon(String groupName) {
-        return group(groupName).holds().anyMatch(hold -> !hold.finished);
+        return group(groupName).heldLeases().anyMatch(hold -> !hold.finished);
     }
 
     void onDeadLetterRequested(String name, String id) {
@@ -712,7 +715,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group(reader(name).group).deliveryState(id).unprocessedResponses++;
     }
 
-    void onFailure(String name, String id) {
+    void onConsumeFailed(String name, String id) {
         group(reader(name).group).deliveryState(id).failureCount++;
     }
 
@@ -725,7 +728,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
         // The consumer may hold a second delivery of the message, and still work on that.
         group(reader(name).group)
-                .holds()
+                .heldLeases()
                 .filter(hold -> hold.reader.name.equals(name) && hold.handle.equals(handle))
                 .forEach(hold -> hold.outcomeReported = true);
     }
@@ -738,7 +741,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         if (counts) {
             boolean inTime = hold.filter(mine -> mine.isKnownToBroker(now)).isPresent();
             if (inTime && delivery.done == Done.MAYBE) {
-                backoffChecker.onSuccess(now, reader(name).group, topicOf(id), id);
+                backoffChecker.onConsumeSucceeded(now, reader(name).group, topicOf(id), id);
             }
             delivery.acknowledgedLate |= !inTime;
             // An atomic send with an expired lease may still commit while the message is being redelivered.
@@ -749,9 +752,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
             // If no acknowledgement was sent since the last seek, this response belongs to an earlier one.
             delivery.done = delivery.done == Done.NO ? Done.MAYBE : Done.YES;
-            delivery.doneMillis = now;
+            delivery.completedAtMillis = now;
             delivery.leases.stream()
-                    .filter(lease -> group.heldDuringSeek.stream().noneMatch(left -> left.hold == lease)
+                    .filter(lease -> group.heldDuringSeek.stream().noneMatch(left -> left.lease == lease)
                             || lease.outcomeReported)
                     .forEach(lease -> lease.finished = true);
         } else if (reader(name).mayAcknowledgeLate && !group.seekStartMillis.containsKey(topicOf(id))) {
@@ -776,7 +779,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         Position position = sends.recordOf(id).position.orElseThrow();
         // Dead-lettering and retention end a lease, including one whose response is still in flight.
         if (hold.filter(mine -> mine.isKnownToBroker(now)).isPresent()
-                && !delivery.deadLetter
+                && !delivery.deadLettered
                 && position.offset() >= onTrimmed(position.queueName())
                 && delivery.leases.get(delivery.leases.size() - 1) == hold.get()
                 && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
@@ -786,14 +789,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     void onConsumerEnded(long now, String name, boolean graceful) {
         Reader reader = reader(name);
-        reader.gone = true;
-        reader.goneMillis = now;
+        reader.exited = true;
+        reader.consideredGoneAtMillis = now;
         Map<DeliveryState, HeldLease> had = new LinkedHashMap<>();
         for (DeliveryState delivery : group(reader.group).deliveriesById.values()) {
             for (HeldLease hold : delivery.leases) {
                 if (hold.reader == reader && !hold.finished && delivery.done != Done.YES) {
                     hold.finished = true;
-                    hold.outcomeCounted = true;
+                    hold.failureCountingDecided = true;
                     had.put(delivery, hold);
                 }
             }
@@ -805,10 +808,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                             && other.getKey().done == Done.NO
                             && other.getValue().expiryMillis >= hold.expiryMillis);
             if (alone && !graceful) {
-                delivery.consumerExitCount++;
+                delivery.consumerCrashCount++;
             }
             // The attempt may count for a message that was already a suspect, because suspects are isolated.
-            if (alone || delivery.mayHaveCrashedConsumer || graceful || hold.expiryMillis < now + TRANSIT_MILLIS) {
+            if (alone
+                    || delivery.mayHaveCrashedConsumer
+                    || graceful
+                    || hold.expiryMillis < now + RESPONSE_DELAY_MILLIS_MAX) {
                 delivery.failureCount++;
             }
         });
@@ -828,7 +834,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
         }
         replicaLostMillis = now;
-        allowDelayUntil(now + ELECTION_MILLIS);
+        allowDeliveryDelayUntil(now + ELECTION_MILLIS);
         onResponsesPossiblyLost(now);
         shortenLeases(now, hold -> true);
     }
@@ -836,7 +842,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** Applies the fast path: recent leases that were never renewed may end in 30 s. */
     private void shortenLeases(long now, Predicate<HeldLease> affected) {
         groups.values().stream()
-                .flatMap(Group::holds)
+                .flatMap(Group::heldLeases)
                 .filter(affected)
                 .filter(hold -> !hold.renewed && now - hold.startMillis < LEASE_UNCONFIRMED_MILLIS)
                 .forEach(hold ->
@@ -845,7 +851,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** After an undelete, the messages of push consumers are redelivered even if they are being processed. */
     void revokeLeases() {
-        groups.values().stream().flatMap(Group::holds).forEach(hold -> hold.inDoubt = true);
+        groups.values().stream().flatMap(Group::heldLeases).forEach(hold -> hold.possiblyUnknownToBroker = true);
     }
 
     /** Responses of an earlier leader may arrive now. That leader does not know the newer consumers yet. */
@@ -863,7 +869,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             logFullSinceMillis = now - APPLY_LAG_MILLIS;
         }
         logFullUntilMillis = Math.max(logFullUntilMillis, now + millis + APPLY_LAG_MILLIS);
-        allowDelayUntil(logFullUntilMillis);
+        allowDeliveryDelayUntil(logFullUntilMillis);
     }
 
     /** The leader or a connection has failed, so the most recent responses may be lost. */
@@ -871,9 +877,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         long sinceMillis =
                 Math.min(now - RESPONSE_IN_DOUBT_MILLIS, now <= logFullUntilMillis ? logFullSinceMillis : now);
         groups.values().stream()
-                .flatMap(Group::holds)
+                .flatMap(Group::heldLeases)
                 .filter(hold -> hold.receivedMillis > sinceMillis)
-                .forEach(hold -> hold.inDoubt = true);
+                .forEach(hold -> hold.possiblyUnknownToBroker = true);
     }
 
     /** The broker cannot know which responses have arrived since the consumer's last request. */
@@ -888,7 +894,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         onResponsesPossiblyLost(now);
         // If a message has crashed consumers before, a lost response looks like another crash.
         group(reader.group).deliveriesById.values().stream()
-                .filter(delivery -> delivery.consumerExitCount >= 2 && delivery.done != Done.YES)
+                .filter(delivery -> delivery.consumerCrashCount >= 2 && delivery.done != Done.YES)
                 .forEach(delivery -> delivery.failureCount++);
     }
 
@@ -907,15 +913,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onDeadLettered(long now, String groupName, String id, boolean expired) {
         Group group = group(groupName);
         DeliveryState delivery = group.deliveryState(id);
-        if (delivery.deadLetter && !group.seekingTopics.contains(topicOf(id))) {
+        if (delivery.deadLettered && !group.seekingTopics.contains(topicOf(id))) {
             throw new RuleViolation(Rule.DLQ_ONCE, id, id + " is a dead letter of " + groupName + " twice");
         }
         if (!expired) {
             backoffChecker.onDeadLettered(groupName, topicOf(id), id);
         }
         long timedOut = delivery.leases.stream()
-                .filter(hold -> !hold.finished || (hold.racesWithSeek && !hold.outcomeCounted))
-                .filter(hold -> now + TRANSIT_MILLIS >= hold.expiryMillis || hold.reader.mayBeExpired(now))
+                .filter(hold -> !hold.finished || (hold.racesWithSeek && !hold.failureCountingDecided))
+                .filter(hold -> now + RESPONSE_DELAY_MILLIS_MAX >= hold.expiryMillis || hold.reader.mayBeExpired(now))
                 .count();
         if (!expired
                 && delivery.failureCount + timedOut + delivery.unprocessedResponses < group.attemptsMax
@@ -926,7 +932,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                     id + " is a dead letter of " + groupName + " after " + (delivery.failureCount + timedOut) + " of "
                             + group.attemptsMax + " attempts");
         }
-        delivery.deadLetter = true;
+        delivery.deadLettered = true;
         delivery.expired = expired;
         delivery.deadLetterMillis = now;
         group.heldDuringSeek.removeIf(left -> left.send.sent.id().equals(id));
@@ -951,7 +957,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             Position position =
                     send.position.filter(at -> at.topic().equals(topic)).orElse(null);
             if (position != null) {
-                if (!messageGroup(send, position).isEmpty()) {
+                if (!messagesInSameMessageGroup(send, position).isEmpty()) {
                     group.deliveryState(send.sent.id()).leases.stream()
                             .filter(hold -> hold.isActive(now) && !hold.outcomeReported)
                             .forEach(hold -> group.heldDuringSeek.add(new HeldDuringSeek(send, hold)));
@@ -960,17 +966,17 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 long since = group.seekStartMillis.getOrDefault(topic, now);
                 DeliveryState before = group.deliveryState(send.sent.id());
                 DeliveryState delivery = new DeliveryState();
-                delivery.done = !again ? Done.YES : before.doneMillis >= since ? Done.MAYBE : Done.NO;
+                delivery.done = !again ? Done.YES : before.completedAtMillis >= since ? Done.MAYBE : Done.NO;
                 delivery.failureCount = (int) before.leases.stream()
                         .filter(hold -> hold.startMillis >= since)
                         .count();
-                delivery.skipped = !again;
+                delivery.skippedBySeek = !again;
                 group.deliveriesById.put(send.sent.id(), delivery);
             }
         }
     }
 
-    void onPaused(long now, String groupName, boolean paused) {
+    void onGroupPauseChanged(long now, String groupName, boolean paused) {
         Group group = group(groupName);
         group.paused = paused;
         group.pausedMillis = now;
@@ -994,7 +1000,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Returns whether no known fault has an effect any more. */
     boolean isFaultFree(long now) {
-        return now > leaderServingSinceMillis + TRANSIT_MILLIS;
+        return now > leaderServingSinceMillis + RESPONSE_DELAY_MILLIS_MAX;
     }
 
     @Override
@@ -1010,20 +1016,20 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
         SendRecord send = sends.recordOf(message.id());
         // The broker may not know a consumer group yet that has just begun.
-        return isCurrentCopy(send, message)
-                && ((!wasReset && reading.stream().allMatch(group -> hasNotRead(group, send)))
+        return isLatestStoredCopy(send, message)
+                && ((!wasReset && reading.stream().allMatch(group -> isUnreadByGroup(group, send)))
                         || reading.stream()
                                 .filter(group ->
                                         group.firstResponseMillisByTopic.getOrDefault(message.topic(), Long.MAX_VALUE)
                                                 < sinceMillis)
-                                .anyMatch(group -> hasNotRead(group, send)));
+                                .anyMatch(group -> isUnreadByGroup(group, send)));
     }
 
-    private boolean hasNotRead(Group group, SendRecord send) {
+    private boolean isUnreadByGroup(Group group, SendRecord send) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
         String topic = send.sent.topic();
         return delivery.done == Done.NO
-                && !delivery.deadLetter
+                && !delivery.deadLettered
                 && !group.startsAtLatest
                 && !group.seekStartMillis.containsKey(topic)
                 && readers.values().stream()
@@ -1036,7 +1042,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         List<Group> reading = groupsOf(message.topic());
         return !reading.isEmpty()
                 && !pulledTopics.contains(message.topic())
-                && isCurrentCopy(sends.recordOf(message.id()), message)
+                && isLatestStoredCopy(sends.recordOf(message.id()), message)
                 && reading.stream()
                         .allMatch(group -> wasConsumedBefore(group, sends.recordOf(message.id()), sinceMillis));
     }
@@ -1049,9 +1055,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static boolean wasConsumedBefore(Group group, SendRecord send, long sinceMillis) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
         return !group.seekStartMillis.containsKey(send.sent.topic())
-                && (delivery.deadLetter
+                && (delivery.deadLettered
                         ? delivery.deadLetterMillis < sinceMillis
-                        : delivery.done == Done.YES && delivery.doneMillis < sinceMillis);
+                        : delivery.done == Done.YES && delivery.completedAtMillis < sinceMillis);
     }
 
     /** Returns whether the consumer group must still get the message, and was not reset since the given time. */
@@ -1073,7 +1079,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** Returns false if a redrive has stored the message again. */
-    private static boolean isCurrentCopy(SendRecord send, ReserveChecker.MessageRecord message) {
+    private static boolean isLatestStoredCopy(SendRecord send, ReserveChecker.MessageRecord message) {
         return send.positionMatches(at -> at.queue() == message.queue() && at.offset() == message.offset());
     }
 
@@ -1098,7 +1104,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Finds a message that must still be delivered, and that no live consumer holds or blocks. */
     Optional<RuleViolation> findUndelivered(long now) {
-        orderViolations.check(now);
+        orderViolations.throwIfReorderingConfirmed(now);
         for (Map.Entry<String, Group> named : groups.entrySet()) {
             Group group = named.getValue();
             for (SendRecord send : sends.allRecords()) {
@@ -1106,7 +1112,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         && mustBeConsumedBeforeSuccessors(group, send)
                         && !isLeased(group, send, now)
                         && !isLostWithLongLease(group, send, now)
-                        && !isBlocked(group, send, now)) {
+                        && !isBlockedByFifoOrder(group, send, now)) {
                     boolean others = fifoTopics.contains(send.sent.topic())
                             && !send.sent.messageGroup().isEmpty();
                     return Optional.of(new RuleViolation(
@@ -1121,22 +1127,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private static boolean isLeased(Group group, SendRecord send, long now) {
         return group.deliveryState(send.sent.id()).leases.stream()
-                .anyMatch(hold -> hold.isActive(now) && !hold.reader.gone);
+                .anyMatch(hold -> hold.isActive(now) && !hold.reader.exited);
     }
 
-    private boolean isBlocked(Group group, SendRecord send, long now) {
+    private boolean isBlockedByFifoOrder(Group group, SendRecord send, long now) {
         Position position = send.position.orElseThrow();
         if (group.heldDuringSeek.stream()
                 .anyMatch(left -> blocksDelivery(left, send)
-                        && !left.hold.outcomeReported
-                        && left.hold.isActive(now)
-                        && !left.hold.reader.gone)) {
+                        && !left.lease.outcomeReported
+                        && left.lease.isActive(now)
+                        && !left.lease.reader.exited)) {
             return true;
         }
-        if (messageGroup(send, position).stream().anyMatch(other -> isLostWithLongLease(group, other, now))) {
+        if (messagesInSameMessageGroup(send, position).stream()
+                .anyMatch(other -> isLostWithLongLease(group, other, now))) {
             return true;
         }
-        for (SendRecord other : messageGroup(send, position)) {
+        for (SendRecord other : messagesInSameMessageGroup(send, position)) {
             if (other == send) {
                 return false;
             }

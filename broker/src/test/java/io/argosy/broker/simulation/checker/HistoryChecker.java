@@ -14,7 +14,7 @@ import java.util.Set;
  */
 public final class HistoryChecker {
 
-    private record TraceLine(long millis, String text, Set<String> subjects) {}
+    private record TraceLine(long millis, String text, Set<String> mentionedIds) {}
 
     private final SendChecker sends = new SendChecker();
     private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends);
@@ -27,18 +27,18 @@ public final class HistoryChecker {
     private long lastDeadLetterMillis;
 
     /** Sets the time of the following events. */
-    public HistoryChecker atTime(long millis) {
+    public HistoryChecker setCurrentTime(long millis) {
         now = millis;
         return this;
     }
 
-    private void record(String text, String... subjects) {
+    private void addTraceLine(String text, String... subjects) {
         trace.add(new TraceLine(now, text, Set.of(subjects)));
     }
 
     /** Records an event of the broker group or its network, which appears in every trace. */
     public void recordEvent(String text) {
-        record(text);
+        addTraceLine(text);
     }
 
     // ---- topics and groups
@@ -47,18 +47,18 @@ public final class HistoryChecker {
         if (messagesInOrder) {
             deliveryChecker.addFifoTopic(name);
         }
-        record("topic " + name + (messagesInOrder ? " (fifo)" : ""));
+        addTraceLine("topic " + name + (messagesInOrder ? " (fifo)" : ""));
     }
 
     /** @param latest whether the consumer group starts at the latest offset */
     public void addGroup(String name, int attempts, boolean latest) {
         deliveryChecker.group(name, attempts, latest);
-        record("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
+        addTraceLine("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
     }
 
     public void enableBackoff(String group) {
         deliveryChecker.enableBackoff(group);
-        record("group " + group + " backs off if all messages fail");
+        addTraceLine("group " + group + " backs off if all messages fail");
     }
 
     // ---- producers
@@ -76,34 +76,34 @@ public final class HistoryChecker {
 
     public void sends(SentMessage sent) {
         sends.onSent(sent);
-        record(
+        addTraceLine(
                 sent.producer() + " sends " + sent.id() + " to " + sent.topic()
                         + (sent.messageGroup().isEmpty() ? "" : " in message group " + sent.messageGroup())
                         + (sent.tag().isEmpty() ? "" : " with tag " + sent.tag())
-                        + (sent.dueMillis() == 0 ? "" : " for " + seconds(sent.dueMillis()))
+                        + (sent.dueMillis() == 0 ? "" : " for " + formatSeconds(sent.dueMillis()))
                         + (sent.isHalfMessage() ? " in a transaction" : ""),
                 sent.id());
     }
 
     public void onStored(String id, long offset) {
-        record(id + " is acknowledged", id);
+        addTraceLine(id + " is acknowledged", id);
         sends.stored(id, offset);
     }
 
-    public void onRejected(String id) {
-        record(id + " is rejected", id);
+    public void onSendRejected(String id) {
+        addTraceLine(id + " is rejected", id);
         sends.rejected(id);
     }
 
     /** An attempt to send has got the error TOO_MANY_REQUESTS. */
     public void onThrottled(String topic, String reason) {
         if (deliveryChecker.isFaultFree(now)) {
-            reserves.onRejected(now, topic, sends.pendingCount(topic), reason);
+            reserves.onSendRejected(now, topic, sends.pendingCount(topic), reason);
         }
     }
 
     public void onSendOutcomeUnknown(String id) {
-        record("the outcome of sending " + id + " is unknown", id);
+        addTraceLine("the outcome of sending " + id + " is unknown", id);
     }
 
     /** Called when the first replica applies the message. */
@@ -111,29 +111,30 @@ public final class HistoryChecker {
         if (deliveryChecker.onRedriven(id)) {
             sends.onRedriven(id);
         }
-        record(id + " is stored in " + topic + "/" + queue + " at " + offset, id);
+        addTraceLine(id + " is stored in " + topic + "/" + queue + " at " + offset, id);
         sends.onEnqueued(now, id, topic, queue, offset);
         SendRecord send = sends.recordOf(id);
         deliveryChecker.onEnqueued(send, send.position.orElseThrow());
     }
 
     public void onTransactionEndRequested(String id, boolean commit) {
-        record("its producer " + (commit ? "commits " : "rolls back ") + id, id);
+        addTraceLine("its producer " + (commit ? "commits " : "rolls back ") + id, id);
         sends.onTransactionEndRequested(id, commit);
     }
 
     public void onTransactionEnded(String id, boolean commit, boolean granted) {
-        record("the " + (commit ? "commit" : "rollback") + " of " + id + " is " + (granted ? "done" : "rejected"), id);
+        addTraceLine(
+                "the " + (commit ? "commit" : "rollback") + " of " + id + " is " + (granted ? "done" : "rejected"), id);
         sends.onTransactionEnded(now, id, commit, granted);
     }
 
     public void onRecallRequested(String id) {
-        record("its producer recalls " + id, id);
+        addTraceLine("its producer recalls " + id, id);
         sends.onRecallRequested(id);
     }
 
     public void onRecalled(String id, boolean granted) {
-        record(id + (granted ? " is recalled" : " was delivered already"), id);
+        addTraceLine(id + (granted ? " is recalled" : " was delivered already"), id);
         sends.onRecalled(now, id, granted);
     }
 
@@ -147,7 +148,7 @@ public final class HistoryChecker {
     /** @param tags the subscribed tags by topic; an empty set matches all */
     public void onConsumerStarted(String reader, String group, Map<String, Set<String>> tags, String behavior) {
         deliveryChecker.onConsumerStarted(now, reader, group, tags);
-        record(reader + " starts in group " + group + ", " + behavior + ", subscribes to " + tags, reader);
+        addTraceLine(reader + " starts in group " + group + ", " + behavior + ", subscribes to " + tags, reader);
     }
 
     /** The consumer is a push consumer, and the feature level accepts its late acknowledgements. */
@@ -167,7 +168,7 @@ public final class HistoryChecker {
 
     /** The network or a relay drops a response with these messages, and the connection stays open. */
     public void onResponseDropped(String reader, Set<String> ids) {
-        ids.forEach(id -> record("the response with " + id + " to " + reader + " is dropped", id));
+        ids.forEach(id -> addTraceLine("the response with " + id + " to " + reader + " is dropped", id));
     }
 
     /** A poll has ended without an error. Call it before {@link #onDelivered}. */
@@ -177,7 +178,7 @@ public final class HistoryChecker {
 
     /** A fault or an operator may keep the leader from serving consumers for this long. */
     public void allowConsumerDelay(long millis) {
-        deliveryChecker.allowDelayUntil(now + millis);
+        deliveryChecker.allowDeliveryDelayUntil(now + millis);
     }
 
     public void onPollStarted(String reader, String topic) {
@@ -185,8 +186,8 @@ public final class HistoryChecker {
     }
 
     /** After its first response, even an empty one, a consumer must miss no message. */
-    public void onFirstResponse(String reader, String topic) {
-        deliveryChecker.onFirstResponse(now, reader, topic);
+    public void onFirstPollResponse(String reader, String topic) {
+        deliveryChecker.onFirstPollResponse(now, reader, topic);
     }
 
     /** A response with the message has arrived. A paused consumer processes it when it resumes. */
@@ -218,60 +219,61 @@ public final class HistoryChecker {
     }
 
     /** The broker has confirmed a renewal, so the lease lasts at least until the given time. */
-    public void onRenewed(String reader, String id, String handle, long untilMillis) {
-        record(reader + " has renewed " + id + " until " + seconds(untilMillis), reader, id);
+    public void onLeaseRenewed(String reader, String id, String handle, long untilMillis) {
+        addTraceLine(reader + " has renewed " + id + " until " + formatSeconds(untilMillis), reader, id);
         deliveryChecker.renewed(reader, id, handle, untilMillis);
     }
 
     /** The broker has responded to a renewal that the lease has ended. */
     public void onLeaseExpired(String reader, String id, String handle) {
-        record(reader + " is told that its lease of " + id + " has ended", reader, id);
+        addTraceLine(reader + " is told that its lease of " + id + " has ended", reader, id);
         deliveryChecker.onLeaseEnded(now, reader, id, handle);
     }
 
     /** The output of an atomic send that acknowledges the message is stored. */
-    public void onOutputStored(String group, String id) {
-        record("an output of " + id + " by " + group + " is stored", id);
-        deliveryChecker.onOutputStored(group, id);
+    public void onAtomicSendOutputStored(String group, String id) {
+        addTraceLine("an output of " + id + " by " + group + " is stored", id);
+        deliveryChecker.onAtomicSendOutputStored(group, id);
     }
 
     /** An atomic send is rejected, because the consumer has lost the lease of its input. */
     public void onAtomicSendRejected(String reader, String id, String handle) {
-        record("the atomic send of " + reader + " for " + id + " is rejected", reader, id);
+        addTraceLine("the atomic send of " + reader + " for " + id + " is rejected", reader, id);
         deliveryChecker.onAtomicSendRejected(now, reader, id, handle);
     }
 
     public void onNack(String reader, String id, String handle) {
-        record(reader + " nacks " + id, reader, id);
+        addTraceLine(reader + " nacks " + id, reader, id);
         deliveryChecker.onNack(now, reader, id, handle);
     }
 
     /** The consumer keeps the message and retries locally. */
-    public void onFailure(String reader, String id) {
-        record(reader + " fails with " + id, reader, id);
-        deliveryChecker.onFailure(reader, id);
+    public void onConsumeFailed(String reader, String id) {
+        addTraceLine(reader + " fails with " + id, reader, id);
+        deliveryChecker.onConsumeFailed(reader, id);
     }
 
     public void onDeadLetterRequested(String reader, String id) {
-        record(reader + " gives up " + id, reader, id);
+        addTraceLine(reader + " gives up " + id, reader, id);
         deliveryChecker.onDeadLetterRequested(reader, id);
     }
 
     public void onAckSent(String reader, String id, String handle) {
-        record(reader + " acknowledges " + id, reader, id);
+        addTraceLine(reader + " acknowledges " + id, reader, id);
         deletions.markPossiblyAcked(deliveryChecker.groupOf(reader), id);
         deliveryChecker.onAckSent(now, reader, id, handle);
     }
 
     /** @param counts false if the broker responds that the consumer has lost the lease */
     public void onAcked(String reader, String id, String handle, boolean counts) {
-        record("the acknowledgement of " + id + " by " + reader + (counts ? " is done" : " is too late"), reader, id);
+        addTraceLine(
+                "the acknowledgement of " + id + " by " + reader + (counts ? " is done" : " is too late"), reader, id);
         deliveryChecker.onAcked(now, reader, id, handle, counts);
     }
 
     /** @param graceful whether the consumer shut down cleanly, so that no message can have crashed it */
     public void onConsumerEnded(String reader, boolean graceful) {
-        record(reader + (graceful ? " leaves" : " dies"), reader);
+        addTraceLine(reader + (graceful ? " leaves" : " dies"), reader);
         deliveryChecker.onConsumerEnded(now, reader, graceful);
     }
 
@@ -282,7 +284,7 @@ public final class HistoryChecker {
 
     /** The next leader will not know the decisions that are made during the stall. */
     public void onLogStalled(long millis) {
-        record("the leader's log accepts no entries for " + millis + " ms");
+        addTraceLine("the leader's log accepts no entries for " + millis + " ms");
         deliveryChecker.onLogStalled(now, millis);
     }
 
@@ -292,7 +294,7 @@ public final class HistoryChecker {
     }
 
     public void onDisconnected(String reader) {
-        record(reader + " loses its connection", reader);
+        addTraceLine(reader + " loses its connection", reader);
         deliveryChecker.onDisconnected(now, reader);
     }
 
@@ -308,7 +310,7 @@ public final class HistoryChecker {
 
     /** @param expired it was about to be deleted */
     public void onDeadLettered(String group, String id, boolean expired) {
-        record(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
+        addTraceLine(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
         lastDeadLetterMillis = now;
         deletions.markPossiblyAcked(group, id);
         if (expired) {
@@ -321,49 +323,49 @@ public final class HistoryChecker {
 
     /** The consumer group must read only one topic, and be its only reader. */
     public void onRedrive(String group) {
-        record("an operator redrives the dead-letter queue of " + group);
+        addTraceLine("an operator redrives the dead-letter queue of " + group);
         deliveryChecker.onRedriveRequested(group);
     }
 
     public void onSeekStarted(String group, String topic) {
-        record("an operator resets the offsets of " + group + " in " + topic);
+        addTraceLine("an operator resets the offsets of " + group + " in " + topic);
         deliveryChecker.onSeekStarted(now, group, topic);
     }
 
     public void onSeekApplied(String group, String topic, Map<Integer, Long> offsets) {
-        record(group + " continues in " + topic + " at " + offsets);
+        addTraceLine(group + " continues in " + topic + " at " + offsets);
         deliveryChecker.onSeekApplied(now, group, topic, offsets);
     }
 
     /** A consumer reads the topic by offset, and never commits one. */
     public void onPullStarted(String reader, String topic) {
-        record(reader + " begins to pull from " + topic);
+        addTraceLine(reader + " begins to pull from " + topic);
         deliveryChecker.onPullStarted(topic);
     }
 
     /** A pull consumer has received these messages between two offsets. */
     public void onPulled(String reader, String topic, int queue, long from, List<String> ids, long next) {
         if (!ids.isEmpty()) {
-            record(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
+            addTraceLine(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
         }
         sends.onPulled(reader, topic + "/" + queue, from, ids, next, deliveryChecker.onTrimmed(topic + "/" + queue));
     }
 
-    public void onPaused(String group, boolean paused) {
-        record("an operator " + (paused ? "pauses " : "resumes ") + group);
-        deliveryChecker.onPaused(now, group, paused);
+    public void onGroupPauseChanged(String group, boolean paused) {
+        addTraceLine("an operator " + (paused ? "pauses " : "resumes ") + group);
+        deliveryChecker.onGroupPauseChanged(now, group, paused);
     }
 
     /** The topic can be undeleted for a day. The leader's unreplicated state of the topic is lost. */
     public void onTopicDeleted(String topic) {
-        record("an operator deletes " + topic);
-        reserves.exemptTopic(topic);
+        addTraceLine("an operator deletes " + topic);
+        reserves.excludeTopicFromChecks(topic);
         deliveryChecker.onLeaderLost(now);
     }
 
     /** @param ends the end offsets by queue ID */
     public void onTopicUndeleted(String topic, Map<Integer, Long> ends) {
-        record(topic + " is back, and ends at " + ends);
+        addTraceLine(topic + " is back, and ends at " + ends);
         deliveryChecker.onLeaderLost(now);
         deliveryChecker.revokeLeases();
         for (SendRecord send : sends.allRecords()) {
@@ -377,23 +379,23 @@ public final class HistoryChecker {
 
     /** The history must end within an hour. */
     public void onRetentionShortened(String topic) {
-        record("an operator shortens the retention of " + topic);
+        addTraceLine("an operator shortens the retention of " + topic);
         shortenedRetentionTopics.add(topic);
-        reserves.exemptTopic(topic);
+        reserves.excludeTopicFromChecks(topic);
     }
 
     /** Messages below the offset are deleted. Those stored since {@code keptSinceMillis} must be retained. */
     public void onTrimmed(String topic, int queue, long offset, long keptSinceMillis) {
-        record(topic + "/" + queue + " begins at " + offset);
-        deletions.deleted(topic, queue, offset);
+        addTraceLine(topic + "/" + queue + " begins at " + offset);
+        deletions.onMessagesDeletedBelow(topic, queue, offset);
         Rule rule = shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT;
         deliveryChecker.onTrimmed(topic + "/" + queue, offset, keptSinceMillis, rule);
         reserves.onDeleted(now, topic, queue, offset);
     }
 
     /** The replicas that have applied the whole log report how many messages were deleted unread. */
-    public void onDeletionCounts(String topic, List<DeletionChecker.Counts> ofReplicas) {
-        deletions.checkCounts(now, topic, ofReplicas);
+    public void onDeletionCountsReported(String topic, List<DeletionChecker.Counts> ofReplicas) {
+        deletions.checkDeletionCounts(now, topic, ofReplicas);
     }
 
     // ---- the end
@@ -412,19 +414,19 @@ public final class HistoryChecker {
     public String formatHistory(RuleViolation broken) {
         Set<String> subjects = new HashSet<>(Set.of(broken.messageId()));
         subjects.addAll(deliveryChecker.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));
-        StringBuilder text = new StringBuilder("BROKEN  \"" + broken.rule().statement() + "\" (docs/"
-                + broken.rule().section() + "): " + broken.getMessage() + "\n");
+        StringBuilder text = new StringBuilder("BROKEN  \"" + broken.rule().guaranteeText() + "\" (docs/"
+                + broken.rule().documentationSection() + "): " + broken.getMessage() + "\n");
         for (TraceLine line : trace) {
             if (Boolean.getBoolean("sim.wholeStory")
-                    || subjects.containsAll(line.subjects)
-                    || line.subjects.contains(broken.messageId())) {
+                    || subjects.containsAll(line.mentionedIds)
+                    || line.mentionedIds.contains(broken.messageId())) {
                 text.append(String.format(java.util.Locale.ROOT, "%9.3f  %s%n", line.millis / 1000.0, line.text));
             }
         }
         return text.toString();
     }
 
-    private static String seconds(long millis) {
+    private static String formatSeconds(long millis) {
         return millis / 1000 + " s";
     }
 

@@ -19,15 +19,15 @@ final class LostResponses {
      *
      * @param leaseExpiryMillis the time at which the lease ends at the latest, unless the leader changes
      */
-    record Response(String reader, String handle, long sentMillis, long leaseExpiryMillis) {}
+    record Response(String consumerName, String receiptHandle, long sentMillis, long leaseExpiryMillis) {}
 
-    private final Map<String, Response> responsesById = new HashMap<>();
+    private final Map<String, Response> responsesByMessageId = new HashMap<>();
 
     /** By message: the deliveries that may have ended without a reply from the consumer. */
     private final Map<String, Integer> deliveryCounts = new HashMap<>();
 
     void onSent(String id, Response response) {
-        responsesById.put(id, response);
+        responsesByMessageId.put(id, response);
         countPossibleDelivery(id);
     }
 
@@ -38,21 +38,22 @@ final class LostResponses {
 
     void onReceived(String id, String handle) {
         responseOf(id)
-                .filter(response -> response.handle.equals(handle))
-                .ifPresent(response -> responsesById.remove(id));
+                .filter(response -> response.receiptHandle.equals(handle))
+                .ifPresent(response -> responsesByMessageId.remove(id));
     }
 
     /** Applies the fast path: the brokers see that a connection of the consumer has ended. */
     void onDisconnected(long now, String reader) {
         long shortenedMillis = now + SHORTENED_LEASE_MILLIS;
-        responsesById.replaceAll((id, lost) -> lost.reader.equals(reader)
+        responsesByMessageId.replaceAll((id, lost) -> lost.consumerName.equals(reader)
                         && now - lost.sentMillis < SHORTENABLE_LEASE_AGE_MILLIS_MAX
-                ? new Response(reader, lost.handle, lost.sentMillis, Math.min(lost.leaseExpiryMillis, shortenedMillis))
+                ? new Response(
+                        reader, lost.receiptHandle, lost.sentMillis, Math.min(lost.leaseExpiryMillis, shortenedMillis))
                 : lost);
     }
 
     Optional<Response> responseOf(String id) {
-        return Optional.ofNullable(responsesById.get(id));
+        return Optional.ofNullable(responsesByMessageId.get(id));
     }
 
     /**

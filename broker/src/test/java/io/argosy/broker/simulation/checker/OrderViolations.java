@@ -19,12 +19,12 @@ final class OrderViolations {
     private final List<Reordering> unresolvedReorderings = new ArrayList<>();
 
     /** @param deleted whether the earlier message is deleted by now, or was dead-lettered ahead of its deletion */
-    void add(long now, BooleanSupplier deleted, RuleViolation broken) {
+    void addSuspectedReordering(long now, BooleanSupplier deleted, RuleViolation broken) {
         unresolvedReorderings.add(new Reordering(now + DELETION_DETECTION_TIMEOUT_MILLIS, deleted, broken));
     }
 
     /** Throws as soon as it is clear that an earlier message stays. */
-    void check(long now) {
+    void throwIfReorderingConfirmed(long now) {
         unresolvedReorderings.removeIf(reordering -> reordering.isOvertakenMessageDeleted.getAsBoolean());
         for (Reordering reordering : unresolvedReorderings) {
             if (now > reordering.deadlineMillis) {

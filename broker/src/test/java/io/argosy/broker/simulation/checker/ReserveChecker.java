@@ -17,9 +17,9 @@ import java.util.TreeMap;
 public final class ReserveChecker {
 
     /** The maximum age of the measurements on which a leader acts, including a leader that is paused or slow. */
-    static final long MEASUREMENT_AGE_MILLIS = 25_000;
+    static final long USAGE_MEASUREMENT_AGE_MILLIS_MAX = 25_000;
 
-    private static final int LOG_TO_POOL_RATIO = 10;
+    private static final int LOG_TO_RESERVE_POOL_RATIO = 10;
 
     /** The maximum size in the log of the messages of one request, which may not fit into the rest of a reserve. */
     private static final long REQUEST_BYTES_MAX = 2_500;
@@ -49,10 +49,10 @@ public final class ReserveChecker {
 
     private final Consumption consumption;
     private final Map<String, Topic> topics = new TreeMap<>();
-    private final Set<String> exemptTopics = new HashSet<>();
-    private long poolBytes;
+    private final Set<String> uncheckedTopics = new HashSet<>();
+    private long reservePoolBytes;
     private long retentionMillis;
-    private long exemptUntilMillis = Long.MAX_VALUE;
+    private long checksSuspendedUntilMillis = Long.MAX_VALUE;
 
     ReserveChecker(Consumption consumption) {
         this.consumption = consumption;
@@ -64,9 +64,9 @@ public final class ReserveChecker {
 
     /** The broker group has a reserve pool from the start. Without this call, deletions are not checked. */
     public void configureReservePool(long logBytesMax, long retentionMillis) {
-        this.poolBytes = logBytesMax / LOG_TO_POOL_RATIO;
+        this.reservePoolBytes = logBytesMax / LOG_TO_RESERVE_POOL_RATIO;
         this.retentionMillis = retentionMillis;
-        exemptUntilMillis = -1;
+        checksSuspendedUntilMillis = -1;
     }
 
     public void setReserve(String name, long bytes, boolean rejects) {
@@ -74,18 +74,18 @@ public final class ReserveChecker {
         topic(name).rejectsWhenFull = rejects;
     }
 
-    public void isFlood(String name) {
+    public void markAsFloodTopic(String name) {
         topic(name).isFloodTopic = true;
     }
 
     /** An operator has deleted the topic or shortened its retention. */
-    void exemptTopic(String name) {
-        exemptTopics.add(name);
+    void excludeTopicFromChecks(String name) {
+        uncheckedTopics.add(name);
     }
 
     /** The simulation has proposed a trim that ignores the pool. */
-    public void onUncheckedTrim(long nowMillis) {
-        exemptUntilMillis = Math.max(exemptUntilMillis, nowMillis + MEASUREMENT_AGE_MILLIS);
+    public void onTrimIgnoringReserves(long nowMillis) {
+        checksSuspendedUntilMillis = Math.max(checksSuspendedUntilMillis, nowMillis + USAGE_MEASUREMENT_AGE_MILLIS_MAX);
     }
 
     /** A message or a dead letter was appended to a queue. */
@@ -101,7 +101,7 @@ public final class ReserveChecker {
         Topic topic = topic(name);
         for (MessageRecord message : topic.queues.getOrDefault(queue, List.of())) {
             if (message.offset < offset && topic.deletedMillis.putIfAbsent(message, now) == null) {
-                requireUnprotected(now, message, "is deleted unread");
+                requireNotProtectedByReserve(now, message, "is deleted unread");
             }
         }
     }
@@ -110,14 +110,14 @@ public final class ReserveChecker {
     void onExpired(long now, String name, int queue, long offset) {
         topic(name).queues.getOrDefault(queue, List.of()).stream()
                 .filter(message -> message.offset == offset)
-                .forEach(message -> requireUnprotected(now, message, "is dead-lettered before a deletion"));
+                .forEach(message -> requireNotProtectedByReserve(now, message, "is dead-lettered before a deletion"));
     }
 
-    private void requireUnprotected(long now, MessageRecord message, String what) {
-        long since = now - MEASUREMENT_AGE_MILLIS;
-        if (now > exemptUntilMillis
-                && !exemptTopics.contains(message.topic)
-                && now - message.storedAtMillis < retentionMillis - MEASUREMENT_AGE_MILLIS
+    private void requireNotProtectedByReserve(long now, MessageRecord message, String what) {
+        long since = now - USAGE_MEASUREMENT_AGE_MILLIS_MAX;
+        if (now > checksSuspendedUntilMillis
+                && !uncheckedTopics.contains(message.topic)
+                && now - message.storedAtMillis < retentionMillis - USAGE_MEASUREMENT_AGE_MILLIS_MAX
                 && consumption.isSurelyUnread(message, since)
                 && backlogFitsPoolShare(topic(message.topic), since)) {
             throw new RuleViolation(
@@ -125,7 +125,7 @@ public final class ReserveChecker {
                     message.id,
                     message.id + " " + what + ", although " + message.topic + " has at most "
                             + unreadBytesMax(topic(message.topic), since) + " unread bytes, and the pool has "
-                            + poolBytes);
+                            + reservePoolBytes);
         }
     }
 
@@ -133,16 +133,17 @@ public final class ReserveChecker {
         if (topic.rejectsWhenFull) {
             return true;
         }
-        long excess = excessBytesMax(topic, since);
+        long excess = unreadBytesOverReserveMax(topic, since);
         long needed = 0;
         for (Topic each : topics.values()) {
-            needed += each.reserveBytes + (each.rejectsWhenFull ? 0 : Math.min(excess, excessBytesMax(each, since)));
+            needed += each.reserveBytes
+                    + (each.rejectsWhenFull ? 0 : Math.min(excess, unreadBytesOverReserveMax(each, since)));
         }
-        return needed <= poolBytes;
+        return needed <= reservePoolBytes;
     }
 
-    private long excessBytesMax(Topic topic, long since) {
-        return topic.isFloodTopic ? poolBytes : Math.max(0, unreadBytesMax(topic, since) - topic.reserveBytes);
+    private long unreadBytesOverReserveMax(Topic topic, long since) {
+        return topic.isFloodTopic ? reservePoolBytes : Math.max(0, unreadBytesMax(topic, since) - topic.reserveBytes);
     }
 
     /** Returns an upper bound for the unread bytes at any moment since the given time. */
@@ -161,10 +162,10 @@ public final class ReserveChecker {
      *
      * @param waiting the number of delayed and transactional messages that were sent to the topic and are in no queue
      */
-    void onRejected(long now, String name, long waiting, String reason) {
+    void onSendRejected(long now, String name, long waiting, String reason) {
         Topic topic = topic(name);
         boolean fillsReserve = topic.rejectsWhenFull
-                && unreadBytesMax(topic, now - MEASUREMENT_AGE_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX
+                && unreadBytesMax(topic, now - USAGE_MEASUREMENT_AGE_MILLIS_MAX) + (waiting + 1) * REQUEST_BYTES_MAX
                         >= topic.reserveBytes;
         if (!fillsReserve && topics.values().stream().anyMatch(each -> each.isFloodTopic)) {
             throw new RuleViolation(Rule.NOT_BLOCKED, "", "a send to " + name + " is rejected: " + reason);
@@ -176,7 +177,7 @@ public final class ReserveChecker {
      *
      * @param ids the messages that it could read, in order
      */
-    public void checkServed(String replica, String name, int queue, List<String> ids) {
+    public void checkMessagesReadableOnReplica(String replica, String name, int queue, List<String> ids) {
         Topic topic = topic(name);
         List<String> retained = topic.queues.getOrDefault(queue, List.of()).stream()
                 .filter(message -> !topic.deletedMillis.containsKey(message))

@@ -111,21 +111,21 @@ public enum Rule {
             "concepts/guarantees.md#backup",
             "A broker group that was taken over stops serving clients, even if it is idle.");
 
-    private final String section;
-    private final String statement;
+    private final String documentationSection;
+    private final String guaranteeText;
 
-    Rule(String section, String statement) {
-        this.section = section;
-        this.statement = statement;
+    Rule(String documentationSection, String guaranteeText) {
+        this.documentationSection = documentationSection;
+        this.guaranteeText = guaranteeText;
     }
 
     /** Returns {@code page#anchor}, where the page is relative to {@code docs/}. */
-    public String section() {
-        return section;
+    public String documentationSection() {
+        return documentationSection;
     }
 
     /** Returns the guarantee in one sentence. */
-    public String statement() {
-        return statement;
+    public String guaranteeText() {
+        return guaranteeText;
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RulesTest {
 
     private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
-            Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().onJournaled(1, false)),
+            Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().onEntryFoundInJournal(1, false)),
             Map.entry(Rule.BACKUP_RETAINED, checker -> checker.backup().onGapReported(1, 2, 1_000)),
             Map.entry(Rule.BACKUP_NO_WAIT, checker -> checker.backup().onSendsRejected(20_000)),
             Map.entry(Rule.BACKUP_GAP, checker -> checker.backup().onEntriesDeleted(1, 1)),
@@ -45,34 +45,34 @@ class RulesTest {
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.onAckSent("C1", "m1", "h1");
                 checker.onAcked("C1", "m1", "h1", true);
-                checker.atTime(11_000).onPolled("C1", "t", 1_000, 11_000);
+                checker.setCurrentTime(11_000).onPolled("C1", "t", 1_000, 11_000);
             }),
             Map.entry(Rule.ATOMIC, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                checker.onOutputStored("g", "m1");
-                checker.onOutputStored("g", "m1");
+                checker.onAtomicSendOutputStored("g", "m1");
+                checker.onAtomicSendOutputStored("g", "m1");
             }),
             Map.entry(Rule.LOST_RESPONSE, checker -> {
                 startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
                 checker.onResponseSent("C1", Map.of("m1", "h1"), 30_000);
-                checker.atTime(41_000).onPolled("C1", "t", 31_000, 41_000);
+                checker.setCurrentTime(41_000).onPolled("C1", "t", 31_000, 41_000);
             }),
             Map.entry(Rule.LATE_ACK, checker -> {
                 startConsumer(checker, "C1");
                 checker.allowLateAcks("C1");
                 sendAndStore(checker, "m1", "", 0);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 31_000);
-                checker.atTime(60_000).onAckSent("C1", "m1", "h1");
+                checker.setCurrentTime(60_000).onAckSent("C1", "m1", "h1");
                 checker.onAcked("C1", "m1", "h1", false);
             }),
             Map.entry(Rule.COUNTED, checker -> {
                 var nothing = List.of(new DeletionChecker.Counts(0, Map.of("g", Map.of(0, 0L))));
                 startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
-                checker.atTime(2_000).onDeletionCounts("t", nothing);
+                checker.setCurrentTime(2_000).onDeletionCountsReported("t", nothing);
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
-                checker.onDeletionCounts("t", nothing);
+                checker.onDeletionCountsReported("t", nothing);
             }),
             Map.entry(Rule.UNDELETED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -87,7 +87,7 @@ class RulesTest {
             Map.entry(Rule.REJECTED, checker -> {
                 send(checker, "m1", "");
                 checker.onEnqueued("m1", "t", 0, 0);
-                checker.onRejected("m1");
+                checker.onSendRejected("m1");
             }),
             Map.entry(Rule.ONCE, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -100,13 +100,13 @@ class RulesTest {
             }),
             Map.entry(Rule.NOT_EARLY, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
-                checker.atTime(3_000).onEnqueued("m1", "t", 0, 0);
+                checker.setCurrentTime(3_000).onEnqueued("m1", "t", 0, 0);
             }),
             Map.entry(Rule.DELIVERED_LATER, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
                 checker.onRecallRequested("m1");
                 checker.onRecalled("m1", true);
-                checker.atTime(9_000).onEnqueued("m1", "t", 0, 0);
+                checker.setCurrentTime(9_000).onEnqueued("m1", "t", 0, 0);
             }),
             Map.entry(Rule.COMMITTED, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
@@ -130,7 +130,7 @@ class RulesTest {
                     checker.checkDeliveryAttempt("C1", "m" + i, 1);
                     checker.checkDeliveryAttempt("C1", "m" + i, 2);
                 }
-                checker.atTime(40_000).checkDeliveryAttempt("C1", "m1", 2);
+                checker.setCurrentTime(40_000).checkDeliveryAttempt("C1", "m1", 2);
                 checker.onDeadLettered("g", "m1", false);
             }),
             Map.entry(Rule.NO_REDELIVERY, checker -> {
@@ -138,12 +138,12 @@ class RulesTest {
                 startConsumer(checker, "C1");
                 startConsumer(checker, "C2");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                checker.atTime(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
+                checker.setCurrentTime(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
             }),
             Map.entry(Rule.AT_LEAST_ONCE, checker -> {
                 startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
-                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::throwViolation);
+                checker.setCurrentTime(90_000).livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
             Map.entry(Rule.ACKNOWLEDGED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -158,7 +158,7 @@ class RulesTest {
                 sendAndStore(checker, "m2", "k", 1);
                 startConsumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
-                checker.atTime(3_000).livenessViolation();
+                checker.setCurrentTime(3_000).livenessViolation();
             }),
             Map.entry(Rule.FIFO_PROGRESS, checker -> {
                 checker.addTopic("t", true);
@@ -166,7 +166,7 @@ class RulesTest {
                 sendAndStore(checker, "m1", "k", 0);
                 sendAndStore(checker, "m2", "l", 1);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 600_000);
-                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::throwViolation);
+                checker.setCurrentTime(90_000).livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
             Map.entry(Rule.MAX_ATTEMPTS, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -178,10 +178,10 @@ class RulesTest {
             Map.entry(Rule.DLQ_ONCE, checker -> {
                 sendAndStore(checker, "m1", "", 0);
                 startConsumer(checker, "C1");
-                checker.onFailure("C1", "m1");
-                checker.onFailure("C1", "m1");
+                checker.onConsumeFailed("C1", "m1");
+                checker.onConsumeFailed("C1", "m1");
                 checker.onDeadLettered("g", "m1", false);
-                checker.atTime(2_000);
+                checker.setCurrentTime(2_000);
                 checker.onDelivered("C1", 2_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.FILTERED, checker -> {
@@ -192,7 +192,7 @@ class RulesTest {
             Map.entry(Rule.START_POSITION, checker -> {
                 checker.addGroup("g", 2, true);
                 sendAndStore(checker, "m1", "", 0);
-                checker.atTime(5_000);
+                checker.setCurrentTime(5_000);
                 startConsumer(checker, "C1");
                 checker.onDelivered("C1", 5_000, Map.of("m1", "h1"), 60_000);
             }),
@@ -201,14 +201,14 @@ class RulesTest {
                 startConsumer(checker, "C1");
                 checker.onSeekStarted("g", "t");
                 checker.onSeekApplied("g", "t", Map.of(0, 1L));
-                checker.atTime(9_000);
+                checker.setCurrentTime(9_000);
                 checker.onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.PAUSED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
                 startConsumer(checker, "C1");
-                checker.onPaused("g", true);
-                checker.atTime(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
+                checker.onGroupPauseChanged("g", true);
+                checker.setCurrentTime(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.KEPT, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -220,11 +220,11 @@ class RulesTest {
             }),
             Map.entry(Rule.SAVED, checker -> {
                 storeDuringFlood(checker, 500);
-                checker.reserves().checkServed("2", "t", 0, List.of());
+                checker.reserves().checkMessagesReadableOnReplica("2", "t", 0, List.of());
             }),
             Map.entry(Rule.NOT_BLOCKED, checker -> {
                 storeDuringFlood(checker, 500);
-                checker.atTime(60_000).onThrottled("flood", "the log is full");
+                checker.setCurrentTime(60_000).onThrottled("flood", "the log is full");
             }),
             Map.entry(Rule.PULLED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -245,7 +245,7 @@ class RulesTest {
     /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
     private static void storeDuringFlood(HistoryChecker checker, long entryBytes) {
         checker.reserves().configureReservePool(10_000, Long.MAX_VALUE);
-        checker.reserves().isFlood("flood");
+        checker.reserves().markAsFloodTopic("flood");
         sendAndStore(checker, "m1", "", 0);
         checker.reserves().onStored("m1", "t", 0, 0, entryBytes, 1_000);
     }
@@ -253,7 +253,7 @@ class RulesTest {
     private static void startConsumer(HistoryChecker checker, String name) {
         checker.onConsumerStarted(name, "g", Map.of("t", Set.of()), "");
         checker.onPollStarted(name, "t");
-        checker.onFirstResponse(name, "t");
+        checker.onFirstPollResponse(name, "t");
     }
 
     private static void throwViolation(RuleViolation violation) {
@@ -261,7 +261,7 @@ class RulesTest {
     }
 
     private static HistoryChecker checker() {
-        HistoryChecker checker = new HistoryChecker().atTime(1_000);
+        HistoryChecker checker = new HistoryChecker().setCurrentTime(1_000);
         checker.addTopic("t", false);
         checker.addGroup("g", 2, false);
         return checker;
@@ -270,7 +270,7 @@ class RulesTest {
     @ParameterizedTest
     @EnumSource
     void everyRuleCitesAnExistingDocumentationSection(Rule rule) throws IOException {
-        String[] pageAndAnchor = rule.section().split("#", -1);
+        String[] pageAndAnchor = rule.documentationSection().split("#", -1);
 
         List<String> anchors = Files.readAllLines(Path.of("../docs").resolve(pageAndAnchor[0])).stream()
                 .filter(line -> line.matches("#+ .*"))
@@ -308,7 +308,7 @@ class RulesTest {
     }
 
     @Test
-    void messageBeingDeletedMayBeOvertaken() {
+    void fifoDeliveryMaySkipAMessageThatRetentionIsDeleting() {
         assertThatCode(() -> {
                     HistoryChecker checker = checker();
                     checker.addTopic("t", true);
@@ -316,8 +316,8 @@ class RulesTest {
                     sendAndStore(checker, "m2", "k", 1);
                     startConsumer(checker, "C1");
                     checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
-                    checker.atTime(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
-                    checker.atTime(3_000).livenessViolation();
+                    checker.setCurrentTime(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                    checker.setCurrentTime(3_000).livenessViolation();
                 })
                 .doesNotThrowAnyException();
     }
@@ -331,7 +331,7 @@ class RulesTest {
     }
 
     @Test
-    void messageIsProtectedUntilTheSlowestConsumerGroupMayHaveReadIt() {
+    void trimmingAMessageUnreadByTheSlowestConsumerGroupIsAViolation() {
         for (boolean hasSlowGroup : List.of(false, true)) {
             HistoryChecker checker = checker();
             storeDuringFlood(checker, 500);
@@ -341,11 +341,11 @@ class RulesTest {
             if (hasSlowGroup) {
                 checker.addGroup("slow", 2, false);
                 checker.onConsumerStarted("C2", "slow", Map.of("t", Set.of()), "");
-                checker.onFirstResponse("C2", "t");
+                checker.onFirstPollResponse("C2", "t");
             }
 
             RuleViolation broken = catchThrowableOfType(
-                    RuleViolation.class, () -> checker.atTime(60_000).onTrimmed("t", 0, 1, Long.MAX_VALUE));
+                    RuleViolation.class, () -> checker.setCurrentTime(60_000).onTrimmed("t", 0, 1, Long.MAX_VALUE));
 
             assertThat(broken != null).isEqualTo(hasSlowGroup);
         }
@@ -360,7 +360,7 @@ class RulesTest {
         sendAndStore(checker, "m2", "k", 1);
         checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
         checker.onNack("C1", "m1", "h1");
-        checker.atTime(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
+        checker.setCurrentTime(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
         checker.onAckSent("C1", "m1", "h2");
         checker.onDelivered("C1", 1_000, Map.of("m2", "h3"), 60_000);
         checker.onAckSent("C1", "m2", "h3");

@@ -36,9 +36,9 @@ final class SendChecker {
     static final class SendRecord {
         final SentMessage sent;
         /** By queue: messages of the same producer that were stored there before this one was sent. */
-        final Map<String, Long> earlierOffsetsByQueue;
+        final Map<String, Long> producerPreviousOffsetsByQueue;
 
-        Optional<SendRecord> previousInRequest = Optional.empty();
+        Optional<SendRecord> previousMessageInRequest = Optional.empty();
 
         boolean stored;
         boolean rejected;
@@ -53,9 +53,9 @@ final class SendChecker {
         RequestState rollbackState = RequestState.NONE;
         RequestState recallState = RequestState.NONE;
 
-        SendRecord(SentMessage sent, Map<String, Long> earlierOffsetsByQueue) {
+        SendRecord(SentMessage sent, Map<String, Long> producerPreviousOffsetsByQueue) {
             this.sent = sent;
-            this.earlierOffsetsByQueue = earlierOffsetsByQueue;
+            this.producerPreviousOffsetsByQueue = producerPreviousOffsetsByQueue;
         }
 
         boolean positionMatches(Predicate<Position> condition) {
@@ -103,7 +103,7 @@ final class SendChecker {
     }
 
     void recordRequestOrder(String id, String before) {
-        recordOf(id).previousInRequest = Optional.of(recordOf(before));
+        recordOf(id).previousMessageInRequest = Optional.of(recordOf(before));
     }
 
     /** The producer receives the acknowledgement. */
@@ -169,7 +169,7 @@ final class SendChecker {
                     id + " is delivered, but its transaction was "
                             + (send.commitState == RequestState.NONE ? "never committed" : "rolled back"));
         }
-        Long before = send.earlierOffsetsByQueue.get(at.queueName());
+        Long before = send.producerPreviousOffsetsByQueue.get(at.queueName());
         if (before != null && before > offset && !send.isPending()) {
             throw new RuleViolation(
                     Rule.SENT_IN_ORDER,
@@ -178,9 +178,9 @@ final class SendChecker {
                             + send.sent.producer() + " is at " + before);
         }
         // The messages of one request for one queue share an entry, so the earlier ones must be stored already.
-        for (Optional<SendRecord> first = send.previousInRequest;
+        for (Optional<SendRecord> first = send.previousMessageInRequest;
                 first.isPresent();
-                first = first.get().previousInRequest) {
+                first = first.get().previousMessageInRequest) {
             SendRecord missing = first.get();
             if (missing.position.isEmpty()
                     && missing.sent.messageGroup().equals(send.sent.messageGroup())

@@ -13,18 +13,19 @@ final class AtomicOutputs {
     static final String TOPIC = "outputs";
 
     private static final String GROUP = "group";
-    private static final String INPUT_PROPERTY = "input";
+    private static final String INPUT_ID_PROPERTY = "input";
 
     private AtomicOutputs() {}
 
-    static Message of(String id, String group, String inputId) {
+    static Message outputMessage(String id, String group, String inputId) {
         return textMessage(TOPIC, propertiesWithId(id).setMessageType(MessageType.NORMAL), id)
                 .putUserProperties(GROUP, group)
-                .putUserProperties(INPUT_PROPERTY, inputId)
+                .putUserProperties(INPUT_ID_PROPERTY, inputId)
                 .build();
     }
 
     static void reportStored(Message output, HistoryChecker checker) {
-        checker.onOutputStored(output.getUserPropertiesOrThrow(GROUP), output.getUserPropertiesOrThrow(INPUT_PROPERTY));
+        checker.onAtomicSendOutputStored(
+                output.getUserPropertiesOrThrow(GROUP), output.getUserPropertiesOrThrow(INPUT_ID_PROPERTY));
     }
 }

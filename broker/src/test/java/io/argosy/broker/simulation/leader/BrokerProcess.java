@@ -64,7 +64,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final LeaderWiring leader;
     private final Map<String, LeaderOnlyRpcMethod> rpcMethods;
     private final MajorityWallClock clock;
-    private final long nanoOffset;
+    private final long nanoTimeOffset;
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private boolean alive = true;
     private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
@@ -82,7 +82,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         this.simulation = simulation;
         this.machine = machine;
         this.random = random;
-        this.nanoOffset = random.nextLong(1L << 40);
+        this.nanoTimeOffset = random.nextLong(1L << 40);
         this.log = new ReplicaLog(simulation.group(), this, random.split());
         this.state = ReplicatedState.of(store);
         this.clock = new MajorityWallClock(machine, this::nanoTime);
@@ -101,7 +101,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         Duration.ofDays(7),
                         RetentionConfig.of(
                                 LogCapacity.fixed(simulation.script().logBytesMax()),
-                                simulation.script().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
+                                simulation.script().hasFloodProducer() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
@@ -132,10 +132,10 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
         leader.leadership()
                 .onChange(() -> runAfter(0, () -> simulation.connections().onLeadershipChanged(this)));
-        if (simulation.script().hasFlood()) {
+        if (simulation.script().hasFloodProducer()) {
             // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
             state.machine().onApplied(entries -> {
-                if (leader.retention().isCheckDueAfter(entries)) {
+                if (leader.retention().isCheckDueAfterApplying(entries)) {
                     runAfter(random.nextLong(SCHEDULING_JITTER_NANOS), this::checkRetention);
                 }
             });
@@ -143,11 +143,11 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         runAfter(random.nextLong(HOUSEKEEPING_INTERVAL_NANOS), this::runHousekeeping);
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::sendTransactionChecks);
-        runAfter(0, this::compareClocks);
+        runAfter(0, this::compareClockWithPeers);
     }
 
     /** As replicas ask each other for their time. */
-    private void compareClocks() {
+    private void compareClockWithPeers() {
         clock.compareWithPeers();
         for (Machine other : simulation.group().machines()) {
             if (other != machine
@@ -156,7 +156,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
             }
         }
-        runAfter(simulation.periodicTaskIntervalNanos(VirtualTime.SECOND), this::compareClocks);
+        runAfter(simulation.periodicTaskIntervalNanos(VirtualTime.SECOND), this::compareClockWithPeers);
     }
 
     void terminate() {
@@ -198,10 +198,10 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     LeaderRpcHandler handlerFor(String method) {
         if (method.equals(MultiQueueSend.METHOD)) {
-            return MultiQueueSend.handlerAt(leader);
+            return MultiQueueSend.rpcHandlerOf(leader);
         }
         if (method.equals(PendingBatchSend.METHOD)) {
-            return PendingBatchSend.handlerAt(leader);
+            return PendingBatchSend.rpcHandlerOf(leader);
         }
         return Optional.ofNullable(rpcMethods.get(method))
                 .orElseThrow(() -> new IllegalArgumentException(method))
@@ -215,7 +215,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         if (random.nextInt(6) == 0 || leader.retention().isShortOfSpace()) {
             checkRetention();
         }
-        leader.runChecks(peer -> CompletableFuture.completedFuture(simulation.featureLevelSupportedBy(peer)));
+        leader.runPeriodicTasks(peer -> CompletableFuture.completedFuture(simulation.featureLevelSupportedBy(peer)));
         runAfter(simulation.periodicTaskIntervalNanos(HOUSEKEEPING_INTERVAL_NANOS), this::runHousekeeping);
     }
 
@@ -236,7 +236,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
             leadershipAtLastReport = to.isPresent() ? view : LeadershipView.View.NONE;
             to.ifPresent(process -> process.runAfter(
                     simulation.group().networkDelayNanos(),
-                    () -> process.leader.clients().merge(report)));
+                    () -> process.leader.clients().mergeReplicaReport(report)));
         }
         runAfter(simulation.periodicTaskIntervalNanos(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
     }
@@ -248,7 +248,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         Optional<BrokerProcess> leader = view.isLeader()
                 ? Optional.of(this)
                 : view.leader().flatMap(id -> simulation.reachableProcess(machine, id));
-        List<Producer> producers = simulation.producersAt(this);
+        List<Producer> producers = simulation.producersConnectedTo(this);
         if (leader.isEmpty() || producers.isEmpty()) {
             return;
         }
@@ -312,7 +312,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     @Override
     public long nanoTime() {
-        return simulation.time().nanos() + nanoOffset;
+        return simulation.time().nanos() + nanoTimeOffset;
     }
 
     @Override
@@ -357,11 +357,11 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     /** As the thread of production: tasks, then alarms, then the end of the turn. */
     private final class VirtualLoop implements EventLoop {
 
-        private record ScheduledTask(long nanoTime, long sequence, Runnable task) {}
+        private record ScheduledTask(long dueNanos, long sequence, Runnable task) {}
 
         private final Deque<Runnable> tasks = new ArrayDeque<>();
-        private final TreeSet<ScheduledTask> alarms = new TreeSet<>(
-                Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::sequence));
+        private final TreeSet<ScheduledTask> scheduledTasks = new TreeSet<>(
+                Comparator.comparingLong(ScheduledTask::dueNanos).thenComparingLong(ScheduledTask::sequence));
         private Runnable onIterationEnd = () -> {};
         private long nextSequence;
         private boolean started;
@@ -395,9 +395,9 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         @Override
         public EventLoop.Timer scheduleAt(long atNanos, Runnable task) {
             ScheduledTask alarm = new ScheduledTask(atNanos, nextSequence++, task);
-            alarms.add(alarm);
+            scheduledTasks.add(alarm);
             scheduleIteration(atNanos);
-            return () -> alarms.remove(alarm);
+            return () -> scheduledTasks.remove(alarm);
         }
 
         private void scheduleIteration(long atNanos) {
@@ -416,14 +416,14 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
             while (!tasks.isEmpty()) {
                 tasks.removeFirst().run();
             }
-            while (!alarms.isEmpty() && alarms.first().nanoTime <= nanoTime()) {
-                alarms.pollFirst().task.run();
+            while (!scheduledTasks.isEmpty() && scheduledTasks.first().dueNanos <= nanoTime()) {
+                scheduledTasks.pollFirst().task.run();
             }
             onIterationEnd.run();
             if (!tasks.isEmpty()) {
                 scheduleIteration(nanoTime());
-            } else if (!alarms.isEmpty()) {
-                scheduleIteration(alarms.first().nanoTime);
+            } else if (!scheduledTasks.isEmpty()) {
+                scheduleIteration(scheduledTasks.first().dueNanos);
             }
         }
     }

@@ -58,19 +58,19 @@ import java.util.function.LongFunction;
 final class BrokerSimulation {
 
     /** At the end of a message's id: each consumer fails with it, or dies of it. */
-    static final String FAILURE_SUFFIX = "-fails";
+    static final String FAILING_MESSAGE_ID_SUFFIX = "-fails";
 
-    static final String CRASH_SUFFIX = "-kills";
+    static final String CRASHING_MESSAGE_ID_SUFFIX = "-kills";
 
     /** The suffix of the id of a message that takes a push consumer long to process. */
-    static final String SLOW_SUFFIX = "-slow";
+    static final String SLOW_MESSAGE_ID_SUFFIX = "-slow";
 
     static final int REPLICAS = 3;
 
     private static final long RETRY_NANOS = 200 * VirtualTime.MILLI;
 
     /** Periodic tasks run less often in a longer gap between steps, so that histories can span days. */
-    private static final long IDLE_GAP_NANOS = 1_000 * VirtualTime.SECOND;
+    private static final long IDLE_THRESHOLD_NANOS = 1_000 * VirtualTime.SECOND;
 
     private static final long IDLE_TASK_INTERVAL_NANOS = 30 * VirtualTime.SECOND;
 
@@ -87,7 +87,7 @@ final class BrokerSimulation {
     private final SplittableRandom random;
     private final Map<String, ConsumerSlot> clients = new TreeMap<>();
     private final Map<String, Producer> producers = new TreeMap<>();
-    private final NavigableSet<Long> stepTimesNanos = new TreeSet<>();
+    private final NavigableSet<Long> scriptStepTimesNanos = new TreeSet<>();
     /** The disk on which replicas exchange snapshots. It is never made to fail. */
     private final Disk snapshotDisk = new FaultyDisk(new SplittableRandom(0));
 
@@ -153,9 +153,9 @@ final class BrokerSimulation {
         checkOffsets();
         long begin = time.nanos();
         for (Script.Step step : script.selectedSteps()) {
-            stepTimesNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
+            scriptStepTimesNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
             time.schedule(
-                    step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.randomOf(step)));
+                    step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.randomForStep(step)));
         }
         time.runUntil(begin + script.durationMillis() * VirtualTime.MILLI);
         healAndConverge();
@@ -177,7 +177,7 @@ final class BrokerSimulation {
         int[] open = {0};
         for (GroupPlan plan : script.groups()) {
             checker().addGroup(plan.name(), plan.attemptsMax(), plan.startsAtLatest());
-            if (plan.backsOff()) {
+            if (plan.backsOffWhenAllDeliveriesFail()) {
                 checker().enableBackoff(plan.name());
             }
             open[0]++;
@@ -194,17 +194,17 @@ final class BrokerSimulation {
                                                             : ConsumerGroupSettings.StartPosition.EARLIEST),
                                             Optional.empty())
                                     .ackTimeout(plan.ackTimeout())
-                                    .ifAllFail(
-                                            plan.backsOff()
+                                    .withAllFailPolicy(
+                                            plan.backsOffWhenAllDeliveriesFail()
                                                     ? Optional.of(ConsumerGroupSettings.AllFailPolicy.WAIT)
                                                     : Optional.empty())),
                     index -> open[0]--);
         }
         List<TopicPlan> topics = new ArrayList<>(script.topics());
         topics.add(new TopicPlan(AtomicOutputs.TOPIC, false, 1, true));
-        if (script.hasFlood()) {
+        if (script.hasFloodProducer()) {
             topics.add(new TopicPlan(FloodProducer.TOPIC, false, 1, true));
-            checker().reserves().isFlood(FloodProducer.TOPIC);
+            checker().reserves().markAsFloodTopic(FloodProducer.TOPIC);
         }
         if (Script.initialFeatureLevel(script.seed()) >= Feature.RESERVES.level()) {
             checker()
@@ -233,7 +233,7 @@ final class BrokerSimulation {
                                 0,
                                 Optional.of(plan.reserveBytes())
                                         .filter(bytes -> bytes > 0)
-                                        .map(TopicReserve::unchecked)),
+                                        .map(TopicReserve::withoutLimits)),
                         index -> open[0]--);
             }
         }
@@ -249,12 +249,12 @@ final class BrokerSimulation {
 
     /** Returns the current interval of a periodic task. */
     long periodicTaskIntervalNanos(long usualNanos) {
-        if (script.durationMillis() * VirtualTime.MILLI < IDLE_GAP_NANOS) {
+        if (script.durationMillis() * VirtualTime.MILLI < IDLE_THRESHOLD_NANOS) {
             return usualNanos;
         }
-        Long before = stepTimesNanos.floor(time.nanos() - IDLE_GAP_NANOS / 2);
-        Long next = stepTimesNanos.higher(time.nanos() - IDLE_GAP_NANOS / 2);
-        boolean night = before != null && next != null && next > time.nanos() + IDLE_GAP_NANOS / 2;
+        Long before = scriptStepTimesNanos.floor(time.nanos() - IDLE_THRESHOLD_NANOS / 2);
+        Long next = scriptStepTimesNanos.higher(time.nanos() - IDLE_THRESHOLD_NANOS / 2);
+        boolean night = before != null && next != null && next > time.nanos() + IDLE_THRESHOLD_NANOS / 2;
         return night ? Math.max(usualNanos, IDLE_TASK_INTERVAL_NANOS) : usualNanos;
     }
 
@@ -288,7 +288,7 @@ final class BrokerSimulation {
     }
 
     HistoryChecker checker() {
-        return checker.atTime(time.millis());
+        return checker.setCurrentTime(time.millis());
     }
 
     GroupLog group() {
@@ -374,7 +374,7 @@ final class BrokerSimulation {
             } else {
                 client.crash();
             }
-            restartLater(name, random.nextLong(30 * VirtualTime.SECOND));
+            scheduleClientRestart(name, random.nextLong(30 * VirtualTime.SECOND));
         });
     }
 
@@ -394,7 +394,7 @@ final class BrokerSimulation {
         clients.values().forEach(ConsumerSlot::start);
     }
 
-    private void restartLater(String name, long nanos) {
+    private void scheduleClientRestart(String name, long nanos) {
         time.schedule(nanos, () -> Optional.ofNullable(clients.get(name)).ifPresent(ConsumerSlot::start));
     }
 
@@ -402,7 +402,7 @@ final class BrokerSimulation {
     void crashOnMessage(ReadingClient client, String id) {
         checker().recordEvent(id + " kills " + client.name);
         client.crash();
-        restartLater(client.name.substring(0, client.name.indexOf('.')), 2 * VirtualTime.SECOND);
+        scheduleClientRestart(client.name.substring(0, client.name.indexOf('.')), 2 * VirtualTime.SECOND);
     }
 
     Producer producer(String name) {
@@ -413,8 +413,8 @@ final class BrokerSimulation {
         return producer;
     }
 
-    boolean failsConsumer(String id) {
-        return allConsumersFail || id.endsWith(FAILURE_SUFFIX);
+    boolean shouldConsumerFailOn(String id) {
+        return allConsumersFail || id.endsWith(FAILING_MESSAGE_ID_SUFFIX);
     }
 
     void simulateDatabaseOutage(boolean away) {
@@ -422,8 +422,8 @@ final class BrokerSimulation {
         allConsumersFail = away;
     }
 
-    boolean crashesConsumer(String id) {
-        return id.endsWith(CRASH_SUFFIX);
+    boolean shouldConsumerCrashOn(String id) {
+        return id.endsWith(CRASHING_MESSAGE_ID_SUFFIX);
     }
 
     int attemptsMaxOf(String groupName) {
@@ -449,7 +449,7 @@ final class BrokerSimulation {
                 .isPresent();
     }
 
-    List<Producer> producersAt(BrokerProcess process) {
+    List<Producer> producersConnectedTo(BrokerProcess process) {
         return producers.values().stream()
                 .filter(producer -> producer.isConnectedTo(process))
                 .toList();
@@ -523,7 +523,7 @@ final class BrokerSimulation {
         // The delay spans the commit of this command and that of the trim which follows it.
         long delayNanos = random.nextLong(12 * VirtualTime.MILLI);
         switch (random.nextInt(5)) {
-            case 0 -> machine.fillLog(1); // Only this command is rejected.
+            case 0 -> machine.simulateFullLogFor(1); // Only this command is rejected.
             case 1 -> time.schedule(delayNanos, () -> kill(machine, random));
             case 2 -> time.schedule(delayNanos, () -> losePower(random));
             case 3 -> time.schedule(delayNanos, () -> pause(machine, random));
@@ -575,11 +575,11 @@ final class BrokerSimulation {
             long upToIndex = process.log().appliedIndex();
             commitWithRetry(
                     now -> {
-                        offsetObserver.allowTrim();
-                        checker().reserves().onUncheckedTrim(time.millis());
+                        offsetObserver.allowTrimOfRecentMessages();
+                        checker().reserves().onTrimIgnoringReserves(time.millis());
                         return new TrimLog(now, upToIndex);
                     },
-                    index -> offsetObserver.allowTrim());
+                    index -> offsetObserver.allowTrimOfRecentMessages());
         });
     }
 
@@ -651,7 +651,7 @@ final class BrokerSimulation {
             checker().onTopicDeleted(topic);
             hasSoftDeletedTopic = true;
             commitWithRetry(
-                    now -> new DeleteTopic(now, topic, now + UndoWindow.DELETION.toMillis()),
+                    now -> new DeleteTopic(now, topic, now + UndoWindow.UNDELETE_PERIOD.toMillis()),
                     index -> time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
         });
     }
@@ -708,10 +708,10 @@ final class BrokerSimulation {
                     // Responses that were already in flight may still arrive.
                     time.schedule(2 * VirtualTime.SECOND, () -> {
                         if (timeOfDayMillis() < until - 1_000) {
-                            checker().onPaused(groupName, true);
+                            checker().onGroupPauseChanged(groupName, true);
                             time.schedule(
                                     (until - 1_000 - timeOfDayMillis()) * VirtualTime.MILLI,
-                                    () -> checker().onPaused(groupName, false));
+                                    () -> checker().onGroupPauseChanged(groupName, false));
                         }
                     });
                 });

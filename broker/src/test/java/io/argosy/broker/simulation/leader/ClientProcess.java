@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 /** A client process. It connects to any live replica, can be paused, and loses its state when it exits. */
 abstract class ClientProcess {
 
-    private static final long CONNECT_NANOS = 200 * VirtualTime.MILLI;
+    private static final long CONNECT_TIMEOUT_NANOS = 200 * VirtualTime.MILLI;
     private static final long HEARTBEAT_NANOS = 10 * VirtualTime.SECOND;
 
     final BrokerSimulation simulation;
@@ -32,7 +32,7 @@ abstract class ClientProcess {
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private long pausedUntilNanos;
     private long dropResponsesUntilNanos;
-    private Transit dropMode = Transit.DROPPED;
+    private Transit responseDropMode = Transit.DROPPED;
     private boolean alive = true;
     /** The arrival time of the current response. The process may have been paused since. */
     long responseArrivalMillis;
@@ -95,19 +95,19 @@ abstract class ClientProcess {
         connection = Optional.empty();
     }
 
-    void slowDown(long nanos) {
+    void slowDownConnection(long nanos) {
         ensureConnected().ifPresent(known -> known.slowDown(nanos));
     }
 
     /** Drops half of the responses to this client, of any request, for up to 20 s. Its connection stays open. */
     void dropResponses(SplittableRandom random) {
         long nanos = random.nextLong(20 * VirtualTime.SECOND);
-        dropMode = random.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
+        responseDropMode = random.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
         dropResponsesUntilNanos = simulation.time().nanos() + nanos;
         simulation
                 .checker()
-                .recordEvent(
-                        "responses to " + name + " may be " + dropMode + " for " + nanos / VirtualTime.MILLI + " ms");
+                .recordEvent("responses to " + name + " may be " + responseDropMode + " for "
+                        + nanos / VirtualTime.MILLI + " ms");
     }
 
     void pause(long nanos) {
@@ -193,7 +193,7 @@ abstract class ClientProcess {
             Runnable failed) {
         Optional<Connection> to = ensureConnected();
         if (to.isEmpty()) {
-            schedule(CONNECT_NANOS, failed);
+            schedule(CONNECT_TIMEOUT_NANOS, failed);
             return;
         }
         to.get().call(method, request, timeoutNanos, new ResponseListener() {
@@ -209,9 +209,9 @@ abstract class ClientProcess {
             }
 
             @Override
-            public Transit transitOutcome() {
+            public Transit chooseResponseDeliveryOutcome() {
                 return simulation.time().nanos() < dropResponsesUntilNanos && random.nextBoolean()
-                        ? dropMode
+                        ? responseDropMode
                         : Transit.ARRIVES;
             }
 
@@ -238,7 +238,7 @@ abstract class ClientProcess {
             }
 
             @Override
-            public void onLost(List<ByteString> responses) {
+            public void onSentAfterCallEnded(List<ByteString> responses) {
                 if (!alive) {
                     onLateResponse(responses); // For the leader it ended with them.
                 }

@@ -21,7 +21,7 @@ import java.util.Optional;
 final class Connection {
 
     private static final long LEADER_WAIT_NANOS = 2_500 * VirtualTime.MILLI;
-    private static final long RESPONSE_MARGIN_NANOS = 500 * VirtualTime.MILLI;
+    private static final long DEADLINE_MARGIN_NANOS = 500 * VirtualTime.MILLI;
     private static final long RETRY_DELAY_NANOS = 50 * VirtualTime.MILLI;
 
     interface ResponseListener {
@@ -37,13 +37,13 @@ final class Connection {
         void onLateResponse(List<ByteString> responses);
 
         /** The leader sent messages when the connection was closed already, or after the call was given up. */
-        void onLost(List<ByteString> responses);
+        void onSentAfterCallEnded(List<ByteString> responses);
 
         /** The connection broke, no answer came in time, or no leader was found; the call may have had its effect. */
         void onFailure();
 
         /** Decides the fate of a response that the replica passes on to the client. */
-        Transit transitOutcome();
+        Transit chooseResponseDeliveryOutcome();
     }
 
     /** The outcome of sending a response from the replica to the client. */
@@ -79,7 +79,7 @@ final class Connection {
             this.request = request;
             this.deadlineNanos = arrivalNanos + timeoutNanos;
             this.leaderWaitDeadlineNanos = method.equals("ReceiveMessage")
-                    ? deadlineNanos - RESPONSE_MARGIN_NANOS
+                    ? deadlineNanos - DEADLINE_MARGIN_NANOS
                     : Math.min(deadlineNanos, arrivalNanos + LEADER_WAIT_NANOS);
             this.response = response;
         }
@@ -92,7 +92,7 @@ final class Connection {
     private final String userAgent;
     private final Runnable onBroken;
     /** Identifies the connection at other replicas. */
-    private final Object relayKey = new Object();
+    private final Object forwardedConnectionKey = new Object();
 
     private final List<Call> calls = new ArrayList<>();
     private boolean open = true;
@@ -199,7 +199,7 @@ final class Connection {
                 return;
             }
             if (leader != broker) {
-                leader.leader().clients().touch(clientId, relayKey);
+                leader.leader().clients().touch(clientId, forwardedConnectionKey);
             }
             if (!leader.leadershipView().isLeader()) {
                 sink.notLeader();
@@ -249,20 +249,20 @@ final class Connection {
         broker.runAfter(
                 simulation.group().networkDelayNanos(),
                 () -> broker.leader().clients().onConnectionEnded(clientId, this));
-        closeRelay();
+        closeForwardedConnections();
         simulation
                 .time()
                 .schedule(
                         simulation.group().networkDelayNanos(), () -> left.forEach(call -> call.response.onFailure()));
     }
 
-    private void closeRelay() {
+    private void closeForwardedConnections() {
         for (Machine machine : simulation.group().machines()) {
             machine.process()
                     .filter(process -> process != broker)
                     .ifPresent(process -> process.runAfter(
                             simulation.group().networkDelayNanos(),
-                            () -> process.leader().clients().onConnectionEnded(clientId, relayKey)));
+                            () -> process.leader().clients().onConnectionEnded(clientId, forwardedConnectionKey)));
         }
     }
 
@@ -328,7 +328,7 @@ final class Connection {
                     requeue(call);
                     scheduleRetry();
                 } else if (call.attempt == attempt) {
-                    call.response.onLost(responses);
+                    call.response.onSentAfterCallEnded(responses);
                 }
             });
         }
@@ -347,14 +347,14 @@ final class Connection {
                 call.response.onLateResponse(responses);
                 return;
             }
-            switch (call.response.transitOutcome()) {
+            switch (call.response.chooseResponseDeliveryOutcome()) {
                 case ARRIVES -> {
                     finishCall(call);
                     boolean maybeStored = call.outcomeUnknown && call.method.equals("SendMessage");
                     call.response.onResponse(
                             maybeStored
                                     ? responses.stream()
-                                            .map(RetriedSendResponseRewriter::of)
+                                            .map(RetriedSendResponseRewriter::rewrite)
                                             .toList()
                                     : responses);
                 }

@@ -18,19 +18,20 @@ final class FloodProducer extends ClientProcess {
 
     static final String TOPIC = "flood";
 
-    private static final int LOG_FILL_COUNT = 5;
+    private static final int TIMES_TO_FILL_LOG = 5;
     private static final int BODY_BYTES = 1_000;
     private static final ByteString BODY = ByteString.copyFrom(new byte[BODY_BYTES]);
     private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
 
-    private final long pauseNanos;
+    private final long sendIntervalNanos;
     private final long endMillis;
     private int sentCount;
 
     FloodProducer(BrokerSimulation simulation, SplittableRandom random) {
         super(simulation, "F1", random);
         Script script = simulation.script();
-        pauseNanos = script.durationMillis() * VirtualTime.MILLI / (LOG_FILL_COUNT * script.logBytesMax() / BODY_BYTES);
+        sendIntervalNanos =
+                script.durationMillis() * VirtualTime.MILLI / (TIMES_TO_FILL_LOG * script.logBytesMax() / BODY_BYTES);
         endMillis = simulation.time().millis() + script.durationMillis();
     }
 
@@ -69,8 +70,8 @@ final class FloodProducer extends ClientProcess {
                     if (status.getCode() == Code.TOO_MANY_REQUESTS) {
                         simulation.checker().onThrottled(TOPIC, status.getMessage());
                     }
-                    schedule(random.nextLong(2 * pauseNanos), this::sendNext);
+                    schedule(random.nextLong(2 * sendIntervalNanos), this::sendNext);
                 },
-                () -> schedule(pauseNanos, this::sendNext));
+                () -> schedule(sendIntervalNanos, this::sendNext));
     }
 }

@@ -17,7 +17,7 @@ import java.util.function.LongUnaryOperator;
 final class GroupLog {
 
     private static final long ELECTION_NANOS_MIN = 300 * VirtualTime.MILLI;
-    private static final long ELECTION_NANOS_SPAN = 1_200 * VirtualTime.MILLI;
+    private static final long ELECTION_JITTER_NANOS = 1_200 * VirtualTime.MILLI;
     private static final long TICK_NANOS = 50 * VirtualTime.MILLI;
 
     private final VirtualTime time;
@@ -52,7 +52,7 @@ final class GroupLog {
     private void tick() {
         if (leader.filter(this::remainsLeader).isEmpty()) {
             if (electionAtNanos < 0) {
-                electionAtNanos = time.nanos() + ELECTION_NANOS_MIN + random.nextLong(ELECTION_NANOS_SPAN);
+                electionAtNanos = time.nanos() + ELECTION_NANOS_MIN + random.nextLong(ELECTION_JITTER_NANOS);
             } else if (time.nanos() >= electionAtNanos) {
                 electionAtNanos = -1;
                 electAnyLeader();
@@ -146,7 +146,7 @@ final class GroupLog {
             log.catchUpFrom(leader.get());
             log.advanceCommit(lastIndex());
         } else if (leader.filter(newest -> newest == log).isEmpty() || !reachesMajority(log.machine())) {
-            log.onNoContact();
+            log.onQuorumUnreachable();
         }
     }
 
@@ -155,7 +155,7 @@ final class GroupLog {
         if (leader.filter(newest -> newest == log).isEmpty() || !remainsLeader(log)) {
             return;
         }
-        for (ReplicaLog.Proposal proposal : log.takeUncommitted()) {
+        for (ReplicaLog.Proposal proposal : log.takeUncommittedProposals()) {
             log.onCommitted(append(EntryType.COMMAND, term, proposal.payload(), proposal.crc()), proposal);
         }
         log.advanceCommit(lastIndex());

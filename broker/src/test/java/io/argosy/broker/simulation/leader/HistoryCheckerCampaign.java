@@ -28,14 +28,14 @@ public final class HistoryCheckerCampaign {
     private final AtomicLong nextSeed;
     private final long endSeed;
     private final long endNanos;
-    private final Optional<Script.Scenario> theme;
+    private final Optional<Script.Scenario> selectedScenario;
     private final AtomicLong completedSeeds = new AtomicLong();
     private final AtomicLong eventCount = new AtomicLong();
     private final Map<Rule, Integer> violationCountsByRule = new ConcurrentSkipListMap<>();
     private final Map<Long, Long> checksumsBySeed = new ConcurrentSkipListMap<>();
 
-    private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Scenario> theme) {
-        this.theme = theme;
+    private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Scenario> selectedScenario) {
+        this.selectedScenario = selectedScenario;
         this.nextSeed = new AtomicLong(from);
         this.endSeed = from + count;
         this.endNanos = endNanos;
@@ -115,7 +115,7 @@ public final class HistoryCheckerCampaign {
             System.out.println("seed " + seed + " keeps all promises");
             return 0;
         }
-        System.out.println((steps.isPresent() ? trial : ScriptShrinker.of(trial)).describe());
+        System.out.println((steps.isPresent() ? trial : ScriptShrinker.shrinkFailure(trial)).describe());
         return 1;
     }
 
@@ -174,7 +174,7 @@ public final class HistoryCheckerCampaign {
         for (long seed = nextSeed.getAndIncrement();
                 seed < endSeed && System.nanoTime() - endNanos < 0;
                 seed = nextSeed.getAndIncrement()) {
-            if (theme.isPresent() && theme.get() != Script.Scenario.of(seed)) {
+            if (selectedScenario.isPresent() && selectedScenario.get() != Script.Scenario.of(seed)) {
                 continue;
             }
             ScriptResult trial = ScriptResult.of(Script.of(seed));
@@ -183,7 +183,7 @@ public final class HistoryCheckerCampaign {
             checksumsBySeed.put(seed, trial.checksum());
             if (trial.violatedRule().isPresent()
                     && violationCountsByRule.merge(trial.violatedRule().get(), 1, Integer::sum) == 1) {
-                System.out.println(ScriptShrinker.of(trial).describe());
+                System.out.println(ScriptShrinker.shrinkFailure(trial).describe());
             }
         }
     }

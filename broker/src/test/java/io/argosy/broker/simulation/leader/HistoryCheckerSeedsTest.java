@@ -49,6 +49,7 @@ class HistoryCheckerSeedsTest {
                 .filter(trial -> trial.violatedRule().isPresent())
                 .findFirst();
 
-        assertThat(broken.map(trial -> ScriptShrinker.of(trial).describe())).isEmpty();
+        assertThat(broken.map(trial -> ScriptShrinker.shrinkFailure(trial).describe()))
+                .isEmpty();
     }
 }

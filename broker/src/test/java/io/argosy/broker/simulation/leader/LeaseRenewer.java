@@ -28,7 +28,7 @@ final class LeaseRenewer {
     }
 
     void add(Message message) {
-        idsByHandle.put(ReadingClient.handleOf(message), ReadingClient.idOf(message));
+        idsByHandle.put(ReadingClient.receiptHandleOf(message), ReadingClient.idOf(message));
         if (!renewalScheduled) {
             renewalScheduled = true;
             consumer.schedule(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
@@ -36,12 +36,12 @@ final class LeaseRenewer {
     }
 
     void remove(Message message) {
-        idsByHandle.remove(ReadingClient.handleOf(message));
+        idsByHandle.remove(ReadingClient.receiptHandleOf(message));
     }
 
     /** Returns false once the broker has reported that the lease has ended. */
     boolean holdsLease(Message message) {
-        return idsByHandle.containsKey(ReadingClient.handleOf(message));
+        return idsByHandle.containsKey(ReadingClient.receiptHandleOf(message));
     }
 
     private void renew() {
@@ -88,7 +88,8 @@ final class LeaseRenewer {
             } else {
                 consumer.simulation
                         .checker()
-                        .onRenewed(consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis());
+                        .onLeaseRenewed(
+                                consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis());
             }
         }
     }

@@ -62,7 +62,7 @@ final class Machine implements InstantSource {
         process = Optional.empty();
         pausedUntilNanos = 0;
         dying.ifPresent(BrokerProcess::terminate);
-        store = store.crash();
+        store = store.crashAndReopen();
     }
 
     void pause(long nanos) {
@@ -87,7 +87,7 @@ final class Machine implements InstantSource {
     }
 
     /** Its log takes no entries for a while. */
-    void fillLog(long nanos) {
+    void simulateFullLogFor(long nanos) {
         logFullUntilNanos = simulation.time().nanos() + nanos;
         simulation.checker().onLogStalled(nanos / VirtualTime.MILLI);
     }
@@ -97,7 +97,7 @@ final class Machine implements InstantSource {
     }
 
     /** It applies entries late for a while. */
-    void slowDown(long nanos) {
+    void slowDownApplyFor(long nanos) {
         slowUntilNanos = simulation.time().nanos() + nanos;
         simulation.checker().allowConsumerDelay(nanos / VirtualTime.MILLI);
     }

@@ -62,7 +62,7 @@ final class MultiQueueSend {
     }
 
     /** The correlation counts the attempts. In every second attempt, each batch gets a log entry of its own. */
-    static LeaderRpcHandler handlerAt(LeaderWiring leader) {
+    static LeaderRpcHandler rpcHandlerOf(LeaderWiring leader) {
         return LeaderRpcHandler.withRequestParser(ProduceRequest.parser(), (context, request, sink) -> {
             int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : InboundProduceRequest.BATCHES_MAX;
             BatchPublisher.Writer publishing =
@@ -90,7 +90,8 @@ final class MultiQueueSend {
                         ProduceOutcome.newBuilder().setCode(Code.OK_VALUE).setBaseOffset(stored.result()));
             } else if (outcome.error().isPresent()) {
                 response.addOutcomes(ProduceOutcome.newBuilder()
-                        .setCode(ErrorStatusMapper.code(outcome.error().get().code())
+                        .setCode(ErrorStatusMapper.toRocketMqCode(
+                                        outcome.error().get().code())
                                 .getNumber()));
             } else {
                 outcome.failRequest(sink);

@@ -39,7 +39,7 @@ final class OffsetObserver {
     private final Map<String, Long> sizeTrimOffsetsByQueue = new TreeMap<>();
 
     private long logFullAtMillis = Long.MIN_VALUE / 2;
-    private long checkedIndex;
+    private long lastCheckedAppliedIndex;
     private long lastReadMillis;
 
     OffsetObserver(BrokerSimulation simulation) {
@@ -121,7 +121,7 @@ final class OffsetObserver {
     }
 
     /** Permits the deletion of recent messages for a short time, as if the log were nearly full. */
-    void allowTrim() {
+    void allowTrimOfRecentMessages() {
         logFullAtMillis = simulation.time().millis();
     }
 
@@ -129,12 +129,12 @@ final class OffsetObserver {
     void checkDeletions() {
         simulation.leader().ifPresent(process -> {
             if (process.log().usedFraction() >= TRIM_THRESHOLD) {
-                allowTrim();
+                allowTrimOfRecentMessages();
             }
-            if (process.log().appliedIndex() == checkedIndex) {
+            if (process.log().appliedIndex() == lastCheckedAppliedIndex) {
                 return;
             }
-            checkedIndex = process.log().appliedIndex();
+            lastCheckedAppliedIndex = process.log().appliedIndex();
             boolean wasFull = simulation.time().millis() - logFullAtMillis < TRIM_DELAY_MILLIS_MAX;
             long retainedSinceMillis =
                     simulation.time().millis() - simulation.script().retention().toMillis();
@@ -157,7 +157,7 @@ final class OffsetObserver {
                     }
                 }
             }
-            if (checkedIndex == simulation.group().lastIndex()) {
+            if (lastCheckedAppliedIndex == simulation.group().lastIndex()) {
                 checkReplicas(process);
             }
         });
@@ -167,7 +167,7 @@ final class OffsetObserver {
     private void checkReplicas(BrokerProcess leader) {
         List<BrokerProcess> replicas = simulation.group().machines().stream()
                 .flatMap(machine -> machine.process().stream())
-                .filter(replica -> replica.log().appliedIndex() == checkedIndex)
+                .filter(replica -> replica.log().appliedIndex() == lastCheckedAppliedIndex)
                 .toList();
         if (simulation.script().logBytesMax() < Integer.MAX_VALUE
                 && simulation.time().millis() >= lastReadMillis + READ_INTERVAL_MILLIS) {
@@ -180,7 +180,7 @@ final class OffsetObserver {
                 if (!topic.name().equals(FloodProducer.TOPIC)) {
                     simulation
                             .checker()
-                            .onDeletionCounts(
+                            .onDeletionCountsReported(
                                     topic.name(),
                                     counting.stream()
                                             .map(replica -> deletionCounts(replica, topic))
@@ -216,7 +216,7 @@ final class OffsetObserver {
                 simulation
                         .checker()
                         .reserves()
-                        .checkServed(replica.machine().id().toString(), topic.name(), queueId, ids);
+                        .checkMessagesReadableOnReplica(replica.machine().id().toString(), topic.name(), queueId, ids);
             }
         }
     }

@@ -61,7 +61,7 @@ final class PendingBatchSend {
         return sent.isHalfMessage() ? CompactBatch.HALF_MESSAGE_DUE_TIME : simulation.timeOfDayMillis(sent.dueMillis());
     }
 
-    static LeaderRpcHandler handlerAt(LeaderWiring leader) {
+    static LeaderRpcHandler rpcHandlerOf(LeaderWiring leader) {
         return LeaderRpcHandler.withRequestParser(ProduceRequest.parser(), (context, request, sink) -> {
             byte[] batch = request.getBatches(0).toByteArray();
             BatchWrites.publish(leader.api().batchPublisher(), context, request.getTopic(), batch, outcome -> {
@@ -69,10 +69,11 @@ final class PendingBatchSend {
                 if (outcome instanceof Outcome.Done<Long> stored) {
                     response.setCode(Code.OK_VALUE)
                             .setBaseOffset(stored.result())
-                            .setTopicId(CompactBatch.stampedTopicId(batch, 0));
+                            .setTopicId(CompactBatch.readTopicIdFromHeader(batch, 0));
                 } else if (outcome.error().isPresent()) {
-                    response.setCode(
-                            ErrorStatusMapper.code(outcome.error().get().code()).getNumber());
+                    response.setCode(ErrorStatusMapper.toRocketMqCode(
+                                    outcome.error().get().code())
+                            .getNumber());
                 } else {
                     outcome.failRequest(sink);
                     return;

@@ -76,8 +76,8 @@ class PlantedBugDetectionTest {
                         Rule.BACKUP_RESUMES,
                         "the journal never records a gap, so archiving waits for deleted entries",
                         "leader/backup/ArchiveSession.java",
-                        "pipeline.isAtGap()",
-                        "pipeline.isAtGap() && uploaded.size() > 0",
+                        "pipeline.mustRecordLogGap()",
+                        "pipeline.mustRecordLogGap() && uploaded.size() > 0",
                         89_628),
                 new Fault(
                         Rule.BACKUP_RESUMES,
@@ -118,8 +118,8 @@ class PlantedBugDetectionTest {
                         Rule.FULL_SPEED,
                         "a success does not end the backoff",
                         "leader/leases/FailingConsumerBackoff.java",
-                        "if (!failed.isEmpty()) {",
-                        "if (failed.size() < 0) {",
+                        "if (!failedMessages.isEmpty()) {",
+                        "if (failedMessages.size() < 0) {",
                         1_254_422),
                 new Fault(
                         Rule.ATOMIC,
@@ -154,14 +154,14 @@ class PlantedBugDetectionTest {
                         "a consumer that renews gets the acknowledgement timeout as its first lease",
                         "leader/consume/ReceiveOperation.java",
                         "leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();",
-                        "leaseMillis = consumeService.policies().ackTimeout(group, topic.isFifo()).toMillis();",
+                        "leaseMillis = consumeService.deliverySettings().ackTimeout(group, topic.isFifo()).toMillis();",
                         896_001),
                 new Fault(
                         Rule.LOST_RESPONSE,
                         "the acknowledgement timeout lasts twice as long",
                         "leader/consume/ReceiveOperation.java",
-                        "leaseMillis =\n                    consumeService.policies()",
-                        "leaseMillis = 2 * consumeService.policies()",
+                        "leaseMillis = consumeService\n                    .deliverySettings()",
+                        "leaseMillis = 2 * consumeService.deliverySettings()",
                         89_601),
                 new Fault(
                         Rule.NO_REDELIVERY,
@@ -174,8 +174,8 @@ class PlantedBugDetectionTest {
                         Rule.LATE_ACK,
                         "a late acknowledgement is rejected",
                         "leader/leases/LeaseTable.java",
-                        "if (!handle.autoRenew() || !isSinceLastReset(handle)) {",
-                        "if (handle.autoRenew() || !isSinceLastReset(handle)) {",
+                        "if (!handle.autoRenew() || !wasIssuedAfterLastOffsetReset(handle)) {",
+                        "if (handle.autoRenew() || !wasIssuedAfterLastOffsetReset(handle)) {",
                         358_401),
                 new Fault(
                         Rule.FIFO_ORDER,
@@ -237,8 +237,8 @@ class PlantedBugDetectionTest {
                         Rule.ENDED,
                         "the row of an entry takes a rollback for a commit",
                         "state/pending/PendingEntryRow.java",
-                        "ended.state() == State.COMMITTED ? COMMITTED : CANCELLED",
-                        "COMMITTED",
+                        "ended.state() == State.COMMITTED ? STATUS_COMMITTED : STATUS_CANCELLED",
+                        "STATUS_COMMITTED",
                         2),
                 new Fault(
                         Rule.NOT_EARLY,
@@ -272,8 +272,8 @@ class PlantedBugDetectionTest {
                         Rule.COMMITTED,
                         "a batch that is committed whole brings along what was rolled back",
                         "state/queue/CompactBatchApplier.java",
-                        "!pending.markEnqueued(release.firstTicket() + i, entryTimeMillis)",
-                        "(!pending.markEnqueued(release.firstTicket() + i, entryTimeMillis) && i < 0)",
+                        "!pendingTable.markEnqueued(release.firstTicket() + i, entryTimeMillis)",
+                        "(!pendingTable.markEnqueued(release.firstTicket() + i, entryTimeMillis) && i < 0)",
                         179_247),
                 new Fault(
                         Rule.NOT_EARLY,
@@ -293,7 +293,7 @@ class PlantedBugDetectionTest {
                         Rule.FIFO_ORDER,
                         "a failover shortens a lease that was confirmed",
                         "leader/leases/PushLeaseAdjuster.java",
-                        "if (known.lease.isUnconfirmed()) {",
+                        "if (known.lease.isDeliveryUnconfirmed()) {",
                         "if (known.lease.autoRenew()) {",
                         27_955_201),
                 new Fault(
@@ -356,8 +356,8 @@ class PlantedBugDetectionTest {
                         Rule.FILTERED,
                         "consumers get what their filter leaves out",
                         "leader/leases/SubscriptionDispatcher.java",
-                        "if (wanted.test(delivery.offset) && queue.poison",
-                        "if (queue.poison",
+                        "next.getValue();\n            if (wanted.test(delivery.offset)",
+                        "next.getValue();\n            if (true",
                         2),
                 new Fault(
                         Rule.FIFO_ORDER,
@@ -419,7 +419,7 @@ class PlantedBugDetectionTest {
                         Rule.PROTECTED,
                         "a trim ignores protection",
                         "leader/retention/LogRetention.java",
-                        "plan.map(TrimPlan::topicsToSave).orElse(List.of())",
+                        "plan.map(TrimPlan::backlogsToSaveBeforeTrim).orElse(List.of())",
                         "List.of()",
                         12),
                 new Fault(
@@ -440,14 +440,14 @@ class PlantedBugDetectionTest {
                         Rule.SAVED,
                         "the applier lets a trim pass the saved messages of a queue",
                         "state/queue/QueueIndex.java",
-                        "saved.maxTrimIndex(Math.min(command.upToIndex(), entry.index()))",
+                        "savedMessages.maxTrimIndex(Math.min(command.upToIndex(), entry.index()))",
                         "Math.min(command.upToIndex(), entry.index())",
                         12),
                 new Fault(
                         Rule.SAVED,
                         "saved messages are missing after a snapshot",
                         "state/queue/QueueIndex.java",
-                        "saved.reload();",
+                        "savedMessages.reload();",
                         "",
                         44),
                 new Fault(
@@ -469,7 +469,7 @@ class PlantedBugDetectionTest {
                         "a topic with a reserve blocks the trim instead of being saved",
                         "leader/retention/ReserveAllocation.java",
                         "return new TrimPlan(",
-                        "saved.stream().filter(Demand::blocksTrim).forEach(unprotected::add); toleratedIds.clear(); return new TrimPlan(",
+                        "saved.stream().filter(TopicSpaceDemand::blocksTrim).forEach(unprotected::add); toleratedIds.clear(); return new TrimPlan(",
                         12),
                 new Fault(
                         Rule.PULLED,
@@ -489,8 +489,8 @@ class PlantedBugDetectionTest {
                         Rule.SHORTENED,
                         "a shorter retention takes effect immediately",
                         "state/topic/TopicView.java",
-                        "return millis < oldRetention.untilMillis() ?",
-                        "return millis > oldRetention.untilMillis() && oldRetention.untilMillis() > 0 ?",
+                        "return millis < retentionGracePeriod.untilMillis() ?",
+                        "return millis > retentionGracePeriod.untilMillis() && retentionGracePeriod.untilMillis() > 0 ?",
                         89_616));
     }
 

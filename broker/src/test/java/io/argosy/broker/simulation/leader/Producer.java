@@ -64,7 +64,7 @@ final class Producer extends ClientProcess {
     }
 
     /** Messages of one request. */
-    private record Task(List<SentMessage> sent, FollowUp followUp) {}
+    private record Task(List<SentMessage> messages, FollowUp followUp) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<String, Integer> queueCountsByTopic = new HashMap<>();
@@ -106,12 +106,12 @@ final class Producer extends ClientProcess {
         Task task = tasks.poll();
         busy = task != null;
         if (task != null) {
-            simulation.checker().sends(task.sent);
-            SentMessage first = task.sent.get(0);
+            simulation.checker().sends(task.messages);
+            SentMessage first = task.messages.get(0);
             if (MultiQueueSend.supportsMessage(first)) {
-                sendMultiQueue(task, MultiQueueSend.request(task.sent, this::queueOf), 1);
+                sendMultiQueue(task, MultiQueueSend.request(task.messages, this::queueOf), 1);
             } else if (PendingBatchSend.supportsMessage(first)) {
-                attemptSend(task, PendingBatchSend.request(simulation, task.sent, queueOf(first)), 1);
+                attemptSend(task, PendingBatchSend.request(simulation, task.messages, queueOf(first)), 1);
             } else {
                 attemptSend(task, 1, false);
             }
@@ -160,7 +160,7 @@ final class Producer extends ClientProcess {
                 RPC_TIMEOUT_NANOS,
                 responses -> {
                     List<ProduceOutcome> outcomes = responses.get(0).getOutcomesList();
-                    boolean allStored = outcomes.size() == task.sent.size()
+                    boolean allStored = outcomes.size() == task.messages.size()
                             && outcomes.stream().allMatch(outcome -> outcome.getCode() == Code.OK_VALUE);
                     // Some responses are lost.
                     if (!allStored || random.nextInt(4) == 0) {
@@ -170,7 +170,9 @@ final class Producer extends ClientProcess {
                     for (int i = 0; i < outcomes.size(); i++) {
                         simulation
                                 .checker()
-                                .onStored(task.sent.get(i).id(), outcomes.get(i).getBaseOffset());
+                                .onStored(
+                                        task.messages.get(i).id(),
+                                        outcomes.get(i).getBaseOffset());
                     }
                     sendNext();
                 },
@@ -179,8 +181,8 @@ final class Producer extends ClientProcess {
 
     private void sendPendingBatch(Task task, ProduceOutcome stored) {
         boolean together = task.followUp == FollowUp.COMMIT || task.followUp == FollowUp.ROLL_BACK;
-        for (int i = 0; i < task.sent.size(); i++) {
-            SentMessage sent = task.sent.get(i);
+        for (int i = 0; i < task.messages.size(); i++) {
+            SentMessage sent = task.messages.get(i);
             simulation.checker().onStored(sent.id(), -1);
             String handle = RecallHandleCodec.encode(
                     "g1",
@@ -205,12 +207,13 @@ final class Producer extends ClientProcess {
             TicketRun run = TicketRun.newBuilder()
                     .setTopicId(stored.getTopicId())
                     .setFirstTicket(stored.getBaseOffset())
-                    .setCount(task.sent.size())
+                    .setCount(task.messages.size())
                     .setCommit(task.followUp == FollowUp.COMMIT)
                     .build();
             schedule(random.nextLong(VirtualTime.SECOND), () -> {
-                task.sent.forEach(sent -> simulation.checker().onTransactionEndRequested(sent.id(), run.getCommit()));
-                tryEndTransaction(task.sent, run);
+                task.messages.forEach(
+                        sent -> simulation.checker().onTransactionEndRequested(sent.id(), run.getCommit()));
+                tryEndTransaction(task.messages, run);
             });
         }
     }
@@ -246,7 +249,8 @@ final class Producer extends ClientProcess {
         call(
                 "SendMessage",
                 SendMessageRequest.newBuilder()
-                        .addAllMessages(task.sent.stream().map(this::message).toList())
+                        .addAllMessages(
+                                task.messages.stream().map(this::message).toList())
                         .build(),
                 SendMessageResponse.parser(),
                 RPC_TIMEOUT_NANOS,
@@ -254,8 +258,8 @@ final class Producer extends ClientProcess {
                     SendMessageResponse response = responses.get(0);
                     Code code = response.getStatus().getCode();
                     if (code == Code.OK) {
-                        for (int i = 0; i < task.sent.size(); i++) {
-                            SentMessage sent = task.sent.get(i);
+                        for (int i = 0; i < task.messages.size(); i++) {
+                            SentMessage sent = task.messages.get(i);
                             SendResultEntry entry = response.getEntries(i);
                             simulation.checker().onStored(sent.id(), entry.getOffset());
                             schedule(
@@ -268,7 +272,7 @@ final class Producer extends ClientProcess {
                             simulation
                                     .checker()
                                     .onThrottled(
-                                            task.sent.get(0).topic(),
+                                            task.messages.get(0).topic(),
                                             response.getStatus().getMessage());
                         }
                         retry(task, tries, unknown || code == Code.PROXY_TIMEOUT);
@@ -282,11 +286,11 @@ final class Producer extends ClientProcess {
             schedule(random.nextLong(VirtualTime.SECOND), () -> attemptSend(task, tries + 1, unknown));
             return;
         }
-        for (SentMessage sent : task.sent) {
+        for (SentMessage sent : task.messages) {
             if (unknown) {
                 simulation.checker().onSendOutcomeUnknown(sent.id());
             } else {
-                simulation.checker().onRejected(sent.id());
+                simulation.checker().onSendRejected(sent.id());
             }
         }
         sendNext();
@@ -321,7 +325,7 @@ final class Producer extends ClientProcess {
                 .setTopic(resource(sent.topic()))
                 .setSystemProperties(system)
                 .setBody(ByteString.copyFromUtf8(
-                        sent.id() + " ".repeat(simulation.script().paddingBytes())))
+                        sent.id() + " ".repeat(simulation.script().bodyPaddingBytes())))
                 .build();
     }
 

@@ -35,7 +35,7 @@ final class PushConsumer extends ReadingClient {
     private final long processingMillis;
     private final boolean renewsLeases;
     private final Map<String, LeaseRenewer> renewers = new HashMap<>();
-    private boolean inOrder;
+    private boolean consumesInOrder;
     private long receiveAttemptCount;
     private int processedCount;
     private int slowMessageCount;
@@ -91,7 +91,8 @@ final class PushConsumer extends ReadingClient {
     @Override
     void start() {
         // It learns that once, from the settings of its first connection.
-        inOrder = language.equals("JAVA") && filtersByTopic.keySet().stream().anyMatch(simulation::isKnownFifoTopic);
+        consumesInOrder =
+                language.equals("JAVA") && filtersByTopic.keySet().stream().anyMatch(simulation::isKnownFifoTopic);
         super.start();
         if (simulation.script().hasAckTimeouts()) {
             simulation.checker().allowLateAcks(name);
@@ -110,7 +111,7 @@ final class PushConsumer extends ReadingClient {
     }
 
     /** Only Java clients retry a failed poll with its attempt id. The bound on redelivery must not depend on that. */
-    private boolean repeatsAttemptId() {
+    private boolean reusesAttemptIdOnRetry() {
         return language.equals("JAVA") && !(renewsLeases && receiveAttemptCount % 2 == 0);
     }
 
@@ -128,7 +129,7 @@ final class PushConsumer extends ReadingClient {
                 responses -> onResponse(topic, assignment, attempt, polledMillis, responses),
                 () -> schedule(
                         VirtualTime.SECOND,
-                        () -> poll(topic, assignment, repeatsAttemptId() ? attempt : nextAttemptId())));
+                        () -> poll(topic, assignment, reusesAttemptIdOnRetry() ? attempt : nextAttemptId())));
     }
 
     private void onResponse(
@@ -143,7 +144,7 @@ final class PushConsumer extends ReadingClient {
                 messages.forEach(renewer(topic)::add);
             }
             poll(topic, assignment, nextAttemptId());
-            if (inOrder) {
+            if (consumesInOrder) {
                 processInOrder(topic, messages, 0, 1);
             } else {
                 messages.forEach(message -> process(topic, message));
@@ -158,20 +159,21 @@ final class PushConsumer extends ReadingClient {
     /** Only the first message and a few slow ones may take long, so that a history ends. */
     private long processingNanos(Message message) {
         boolean slow = processedCount++ == 0
-                || (idOf(message).endsWith(BrokerSimulation.SLOW_SUFFIX) && slowMessageCount++ < SLOW_MESSAGES_MAX);
+                || (idOf(message).endsWith(BrokerSimulation.SLOW_MESSAGE_ID_SUFFIX)
+                        && slowMessageCount++ < SLOW_MESSAGES_MAX);
         long millis = slow ? processingMillis : Math.min(processingMillis, PROCESSING_MILLIS_MAX);
         return (millis / 2 + random.nextLong(millis + 1)) * VirtualTime.MILLI;
     }
 
     private void process(String topic, Message message) {
-        if (simulation.crashesConsumer(idOf(message))) {
+        if (simulation.shouldConsumerCrashOn(idOf(message))) {
             simulation.crashOnMessage(this, idOf(message));
             return;
         }
         Runnable finished = () -> renewer(topic).remove(message);
         schedule(processingNanos(message), () -> {
-            if (simulation.failsConsumer(idOf(message))) {
-                simulation.checker().onNack(name, idOf(message), handleOf(message));
+            if (simulation.shouldConsumerFailOn(idOf(message))) {
+                simulation.checker().onNack(name, idOf(message), receiptHandleOf(message));
                 changeInvisibleDuration(topic, message, 1_000, finished);
             } else {
                 acknowledge(topic, message, finished);
@@ -188,7 +190,7 @@ final class PushConsumer extends ReadingClient {
             processInOrder(topic, messages, next + 1, 1);
             return;
         }
-        if (simulation.crashesConsumer(idOf(message))) {
+        if (simulation.shouldConsumerCrashOn(idOf(message))) {
             simulation.crashOnMessage(this, idOf(message));
             return;
         }
@@ -197,11 +199,11 @@ final class PushConsumer extends ReadingClient {
             processInOrder(topic, messages, next + 1, 1);
         };
         schedule(processingNanos(message), () -> {
-            if (!simulation.failsConsumer(idOf(message))) {
+            if (!simulation.shouldConsumerFailOn(idOf(message))) {
                 acknowledge(topic, message, goOn);
                 return;
             }
-            simulation.checker().onFailure(name, idOf(message));
+            simulation.checker().onConsumeFailed(name, idOf(message));
             int delivered = message.getSystemProperties().getDeliveryAttempt();
             if (delivered - 1 + attempt >= simulation.attemptsMaxOf(group)) {
                 simulation.checker().onDeadLetterRequested(name, idOf(message));
@@ -219,7 +221,7 @@ final class PushConsumer extends ReadingClient {
                 ForwardMessageToDeadLetterQueueRequest.newBuilder()
                         .setGroup(resource(group))
                         .setTopic(resource(topic))
-                        .setReceiptHandle(handleOf(message))
+                        .setReceiptHandle(receiptHandleOf(message))
                         .setMessageId(idOf(message))
                         .setDeliveryAttempt(message.getSystemProperties().getDeliveryAttempt())
                         .setMaxDeliveryAttempts(simulation.attemptsMaxOf(group))

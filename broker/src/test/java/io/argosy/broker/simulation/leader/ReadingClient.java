@@ -37,7 +37,7 @@ abstract class ReadingClient extends ClientProcess {
     /** Within that time before a client stops to wait, an answer may come too late. */
     private static final long LATE_RESPONSE_MILLIS = 1_000;
 
-    private static final long TRANSIT_MILLIS = 20;
+    private static final long NETWORK_DELAY_MILLIS = 20;
 
     /** The lease that remains after the brokers have seen a connection end. */
     private static final long SHORTENED_LEASE_MILLIS = 30_000;
@@ -150,7 +150,7 @@ abstract class ReadingClient extends ClientProcess {
                 timeoutNanos,
                 responses -> {
                     responseIsLate = responseArrivalMillis >= stopsMillis - LATE_RESPONSE_MILLIS
-                            || simulation.time().millis() >= stopsMillis - TRANSIT_MILLIS;
+                            || simulation.time().millis() >= stopsMillis - NETWORK_DELAY_MILLIS;
                     if (isSuccessfulPoll(responses)) {
                         simulation.checker().onPolled(name, topic, polledMillis, responseArrivalMillis);
                     }
@@ -196,7 +196,7 @@ abstract class ReadingClient extends ClientProcess {
 
     private static Map<String, String> receiptHandlesOf(List<Message> messages) {
         Map<String, String> handles = new LinkedHashMap<>();
-        messages.forEach(message -> handles.put(idOf(message), handleOf(message)));
+        messages.forEach(message -> handles.put(idOf(message), receiptHandleOf(message)));
         return handles;
     }
 
@@ -225,20 +225,20 @@ abstract class ReadingClient extends ClientProcess {
         return message.getSystemProperties().getMessageId();
     }
 
-    static String handleOf(Message message) {
+    static String receiptHandleOf(Message message) {
         return message.getSystemProperties().getReceiptHandle();
     }
 
     /** Again every second until there is an answer that counts, then the action. */
     void acknowledge(String topic, Message message, Runnable then) {
-        simulation.checker().onAckSent(name, idOf(message), handleOf(message));
+        simulation.checker().onAckSent(name, idOf(message), receiptHandleOf(message));
         if (sendsAtomically) {
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
-                    .addMessages(AtomicOutputs.of(name + "-out" + ++atomicOutputCount, group, idOf(message)))
+                    .addMessages(AtomicOutputs.outputMessage(name + "-out" + ++atomicOutputCount, group, idOf(message)))
                     .addSettled(SettledMessage.newBuilder()
                             .setGroup(group)
                             .setTopic(topic)
-                            .setReceiptHandle(handleOf(message)))
+                            .setReceiptHandle(receiptHandleOf(message)))
                     .build();
             tryToSendAtomically(request, message, then);
         } else {
@@ -256,10 +256,10 @@ abstract class ReadingClient extends ClientProcess {
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK) {
-                        simulation.checker().onAcked(name, idOf(input), handleOf(input), true);
+                        simulation.checker().onAcked(name, idOf(input), receiptHandleOf(input), true);
                         then.run();
                     } else if (code == Code.INVALID_RECEIPT_HANDLE) {
-                        simulation.checker().onAtomicSendRejected(name, idOf(input), handleOf(input));
+                        simulation.checker().onAtomicSendRejected(name, idOf(input), receiptHandleOf(input));
                         then.run();
                     } else {
                         again.run();
@@ -274,14 +274,14 @@ abstract class ReadingClient extends ClientProcess {
                 AckMessageRequest.newBuilder()
                         .setGroup(resource(group))
                         .setTopic(resource(topic))
-                        .addEntries(ackEntry(idOf(message), handleOf(message)))
+                        .addEntries(ackEntry(idOf(message), receiptHandleOf(message)))
                         .build(),
                 AckMessageResponse.parser(),
                 RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.INVALID_RECEIPT_HANDLE) {
-                        simulation.checker().onAcked(name, idOf(message), handleOf(message), code == Code.OK);
+                        simulation.checker().onAcked(name, idOf(message), receiptHandleOf(message), code == Code.OK);
                         then.run();
                     } else {
                         schedule(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then));
@@ -297,7 +297,7 @@ abstract class ReadingClient extends ClientProcess {
                 ChangeInvisibleDurationRequest.newBuilder()
                         .setGroup(resource(group))
                         .setTopic(resource(topic))
-                        .setReceiptHandle(handleOf(message))
+                        .setReceiptHandle(receiptHandleOf(message))
                         .setMessageId(idOf(message))
                         .setInvisibleDuration(duration(millis))
                         .build(),
@@ -317,7 +317,7 @@ abstract class ReadingClient extends ClientProcess {
     /** A response that the topic does not exist yet does not count as a read. */
     void recordResponse(String topic, List<ReceiveMessageResponse> responses) {
         if (isSuccessfulPoll(responses)) {
-            simulation.checker().onFirstResponse(name, topic);
+            simulation.checker().onFirstPollResponse(name, topic);
         }
     }
 

@@ -131,7 +131,7 @@ final class ReplicaLog implements RaftNode {
         }
     }
 
-    void onNoContact() {
+    void onQuorumUnreachable() {
         long now = process.nanoTime();
         if (noContactSinceNanos < 0) {
             noContactSinceNanos = now;
@@ -175,7 +175,7 @@ final class ReplicaLog implements RaftNode {
      */
     void catchUpFrom(ReplicaLog source) {
         BrokerSimulation simulation = process.simulation();
-        if (!simulation.script().hasFlood() || commitIndex + 1 >= source.firstIndex) {
+        if (!simulation.script().hasFloodProducer() || commitIndex + 1 >= source.firstIndex) {
             return;
         }
         Path directory = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
@@ -209,7 +209,7 @@ final class ReplicaLog implements RaftNode {
         return uncommittedProposals;
     }
 
-    List<Proposal> takeUncommitted() {
+    List<Proposal> takeUncommittedProposals() {
         List<Proposal> taken = uncommittedProposals;
         uncommittedProposals = new ArrayList<>();
         return taken;

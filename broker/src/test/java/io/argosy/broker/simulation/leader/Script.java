@@ -35,13 +35,13 @@ record Script(
     private static final long DEFAULT_RUN_MILLIS = 60_000;
     private static final long LONG_RUN_MILLIS = 13 * 60_000;
     private static final long OUTAGE_MILLIS = 5 * 60_000;
-    private static final long LEASE_RUN_MILLIS = 200_000;
-    private static final long FLOOD_MILLIS = 120_000;
+    private static final long LEASE_SCENARIO_DURATION_MILLIS = 200_000;
+    private static final long FLOOD_SCENARIO_DURATION_MILLIS = 120_000;
     /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
-    private static final long FLOOD_FAULTS_MILLIS = 80_000;
+    private static final long FLOOD_FAULT_PHASE_MILLIS = 80_000;
 
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
-    private static final int DAYS = 3;
+    private static final int MULTI_DAY_SCENARIO_DAYS = 3;
 
     /** The focus of a seed. With uniform draws alone, bugs that need three coinciding events would rarely occur. */
     enum Scenario {
@@ -129,11 +129,15 @@ record Script(
     }
 
     /**
-     * @param backsOff if everything fails
+     * @param backsOffWhenAllDeliveriesFail if everything fails
      * @param ackTimeout empty for the default
      */
     record GroupPlan(
-            String name, int attemptsMax, boolean startsAtLatest, boolean backsOff, Optional<Duration> ackTimeout) {}
+            String name,
+            int attemptsMax,
+            boolean startsAtLatest,
+            boolean backsOffWhenAllDeliveriesFail,
+            Optional<Duration> ackTimeout) {}
 
     /** Something that a client, an operator or the world does. */
     record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}
@@ -161,13 +165,13 @@ record Script(
         return initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level();
     }
 
-    boolean hasFlood() {
+    boolean hasFloodProducer() {
         return Scenario.of(seed) == Scenario.FLOOD;
     }
 
     /** Returns the number of bytes that producers add to each body, so that some backlogs exceed their share. */
-    int paddingBytes() {
-        return hasFlood() ? (int) (seed / 32 % 3) * 150 : 0;
+    int bodyPaddingBytes() {
+        return hasFloodProducer() ? (int) (seed / 32 % 3) * 150 : 0;
     }
 
     GroupPlan group(String name) {
@@ -197,12 +201,12 @@ record Script(
                 .toList();
     }
 
-    SplittableRandom randomOf(Step step) {
+    SplittableRandom randomForStep(Step step) {
         return new SplittableRandom(seed * 0x9E3779B97F4A7C15L + step.number * 0xD1342543DE82EF95L + 1);
     }
 
     private static final class Generator {
-        private static final String[] LANGUAGES = {
+        private static final String[] CLIENT_LANGUAGES = {
             "JAVA", "JAVA", "NODE", "GOLANG", PushConsumer.ARGOSY_LANGUAGE, PushConsumer.ARGOSY_LANGUAGE
         };
 
@@ -221,9 +225,9 @@ record Script(
             this.durationMillis = switch (scenario) {
                 case LONG -> LONG_RUN_MILLIS;
                 case OUTAGE -> OUTAGE_MILLIS;
-                case LEASES -> LEASE_RUN_MILLIS;
-                case FLOOD -> FLOOD_MILLIS;
-                case DAYS -> (DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
+                case LEASES -> LEASE_SCENARIO_DURATION_MILLIS;
+                case FLOOD -> FLOOD_SCENARIO_DURATION_MILLIS;
+                case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
             };
             this.random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 0x632BE59BD9B4E019L);
@@ -244,7 +248,7 @@ record Script(
                 case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> addSingleTopicAndGroup(false);
                 case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
                 case REDRIVE -> addSingleTopicAndGroup(true);
-                case FLOOD -> addQuietTopics();
+                case FLOOD -> addLowTrafficTopics();
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
                     groups.add(new GroupPlan("g1", 10 + random.nextInt(60), false, true, Optional.empty()));
@@ -256,9 +260,9 @@ record Script(
                 topics.add(new TopicPlan("t3", false, 1 + random.nextInt(2), true));
                 addFlood();
             }
-            messages();
+            addSendSteps();
             if (scenario == Scenario.OUTAGE) {
-                addOutage();
+                addDatabaseOutageSteps();
             } else if (scenario == Scenario.TRANSACTIONS
                     || (scenario != Scenario.POISON_MESSAGES && random.nextInt(3) > 0)) {
                 addFaults();
@@ -270,7 +274,7 @@ record Script(
                 addBackupSteps();
             }
             addOperatorSteps();
-            for (int day = 1; scenario == Scenario.DAYS && day < DAYS; day++) {
+            for (int day = 1; scenario == Scenario.DAYS && day < MULTI_DAY_SCENARIO_DAYS; day++) {
                 long nightMillis = DAY_MILLIS * (day - 1) + LONG_RUN_MILLIS;
                 addStep(
                         nightMillis,
@@ -321,7 +325,7 @@ record Script(
         }
 
         /** One topic that usually has default settings, and one that rejects sends at its reserve. */
-        private void addQuietTopics() {
+        private void addLowTrafficTopics() {
             long reserveBytes = random.nextInt(4) == 0 ? 1_000L + random.nextInt(5_000) : 0;
             topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true, reserveBytes, false));
             topics.add(new TopicPlan("t2", false, 1 + random.nextInt(3), true, 2_000L + random.nextInt(8_000), true));
@@ -331,11 +335,11 @@ record Script(
 
         private void addFlood() {
             addStep(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
-            long stopMillis = 4_000 + random.nextLong(FLOOD_MILLIS / 2);
+            long stopMillis = 4_000 + random.nextLong(FLOOD_SCENARIO_DURATION_MILLIS / 2);
             addStep(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
             if (random.nextBoolean()) {
                 addStep(
-                        stopMillis + random.nextLong(FLOOD_MILLIS - stopMillis),
+                        stopMillis + random.nextLong(FLOOD_SCENARIO_DURATION_MILLIS - stopMillis),
                         "the consumers begin again",
                         (simulation, random) -> simulation.startConsumers());
             }
@@ -366,7 +370,7 @@ record Script(
         }
 
         private long randomFaultTime() {
-            return scenario == Scenario.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : randomTime();
+            return scenario == Scenario.FLOOD ? random.nextLong(FLOOD_FAULT_PHASE_MILLIS) : randomTime();
         }
 
         private void addGroup(String name, int attempts, boolean latest) {
@@ -382,7 +386,7 @@ record Script(
 
         private long randomTime() {
             return scenario == Scenario.DAYS
-                    ? random.nextInt(DAYS) * DAY_MILLIS + random.nextLong(DEFAULT_RUN_MILLIS)
+                    ? random.nextInt(MULTI_DAY_SCENARIO_DAYS) * DAY_MILLIS + random.nextLong(DEFAULT_RUN_MILLIS)
                     : random.nextLong(durationMillis);
         }
 
@@ -403,7 +407,7 @@ record Script(
                     TopicPlan topic = topics.get(random.nextInt(topics.size()));
                     String tags = filters ? List.of("*", "a", "a || b", "b").get(random.nextInt(4)) : "*";
                     boolean push = random.nextInt(scenario == Scenario.LEASES ? 6 : 3) > 0;
-                    String language = LANGUAGES[random.nextInt(LANGUAGES.length)];
+                    String language = CLIENT_LANGUAGES[random.nextInt(CLIENT_LANGUAGES.length)];
                     long work = randomProcessingMillis();
                     boolean atomic = random.nextInt(scenario == Scenario.LEASES ? 3 : 8) == 0;
                     int batch = 1 + random.nextInt(16);
@@ -475,7 +479,8 @@ record Script(
                         "the leader is slow",
                         (simulation, random) -> simulation
                                 .leaderMachine()
-                                .ifPresent(machine -> machine.slowDown(random.nextLong(10 * VirtualTime.SECOND))));
+                                .ifPresent(
+                                        machine -> machine.slowDownApplyFor(random.nextLong(10 * VirtualTime.SECOND))));
             }
             addStep(
                     randomTime(),
@@ -518,16 +523,18 @@ record Script(
                             (simulation, random) -> simulation.client(name).ifPresent(client -> {
                                 long nanos = random.nextLong(1_500 * VirtualTime.MILLI);
                                 simulation.checker().onResponsesDelayed(client.name, nanos / VirtualTime.MILLI);
-                                client.slowDown(nanos);
+                                client.slowDownConnection(nanos);
                             }));
             }
         }
 
-        private void messages() {
+        private void addSendSteps() {
             int count = (scenario == Scenario.FLOOD ? 40 : 5) + random.nextInt(60);
             String harmful = scenario == Scenario.LEASES
-                    ? BrokerSimulation.SLOW_SUFFIX
-                    : scenario == Scenario.FLOOD ? BrokerSimulation.FAILURE_SUFFIX : BrokerSimulation.CRASH_SUFFIX;
+                    ? BrokerSimulation.SLOW_MESSAGE_ID_SUFFIX
+                    : scenario == Scenario.FLOOD
+                            ? BrokerSimulation.FAILING_MESSAGE_ID_SUFFIX
+                            : BrokerSimulation.CRASHING_MESSAGE_ID_SUFFIX;
             boolean ends = scenario == Scenario.TRANSACTIONS
                     || scenario == Scenario.LONG
                     || scenario == Scenario.SMALL_LOG
@@ -547,7 +554,10 @@ record Script(
                 String tag = List.of("", "a", "b", "c").get(random.nextInt(4));
                 long at = randomSendTime();
                 long due = backsOff && !topic.fifo && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
-                if (due > 0 && scenario == Scenario.DAYS && due < (DAYS - 1) * DAY_MILLIS && random.nextBoolean()) {
+                if (due > 0
+                        && scenario == Scenario.DAYS
+                        && due < (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS
+                        && random.nextBoolean()) {
                     due += DAY_MILLIS;
                 }
                 boolean half = backsOff && !topic.fifo && due == 0 && (ends || random.nextInt(3) == 0);
@@ -561,7 +571,7 @@ record Script(
                         of--) {
                     int fate = random.nextInt(scenario.messagesPerPoisonMessage);
                     String id = "m" + ++messageCount
-                            + (fate == 0 ? BrokerSimulation.FAILURE_SUFFIX : fate == 1 ? harmful : "");
+                            + (fate == 0 ? BrokerSimulation.FAILING_MESSAGE_ID_SUFFIX : fate == 1 ? harmful : "");
                     long itsDue = due == 0 ? 0 : due + (of - 1) * 300L; // One entry, several times.
                     together.add(new SentMessage(
                             inBatch
@@ -574,14 +584,14 @@ record Script(
                             itsDue,
                             half));
                 }
-                Producer.FollowUp then = randomFollowUp(due > 0, half);
+                Producer.FollowUp then = randomActionAfterSend(due > 0, half);
                 if (due > 0 && random.nextInt(4) == 0) {
                     addStep(
                             due - 500,
                             "the leader's log takes nothing",
                             (simulation, random) -> simulation
                                     .leaderMachine()
-                                    .ifPresent(machine -> machine.fillLog(2 * VirtualTime.SECOND)));
+                                    .ifPresent(machine -> machine.simulateFullLogFor(2 * VirtualTime.SECOND)));
                 }
                 addStep(
                         at,
@@ -591,7 +601,7 @@ record Script(
             }
         }
 
-        private Producer.FollowUp randomFollowUp(boolean delayed, boolean half) {
+        private Producer.FollowUp randomActionAfterSend(boolean delayed, boolean half) {
             if (scenario == Scenario.STALE_LEADER && (delayed || half) && random.nextBoolean()) {
                 return delayed ? Producer.FollowUp.RECALL_WHEN_DUE : Producer.FollowUp.END_BOTH_WAYS;
             }
@@ -630,7 +640,7 @@ record Script(
             }
         }
 
-        private void addOutage() {
+        private void addDatabaseOutageSteps() {
             addStep(
                     random.nextLong(DEFAULT_RUN_MILLIS / 2),
                     "the database is away",
@@ -686,15 +696,15 @@ record Script(
                                 "the leader's log takes nothing",
                                 (simulation, random) -> simulation
                                         .leaderMachine()
-                                        .ifPresent(
-                                                machine -> machine.fillLog(random.nextLong(4 * VirtualTime.SECOND))));
+                                        .ifPresent(machine ->
+                                                machine.simulateFullLogFor(random.nextLong(4 * VirtualTime.SECOND))));
                     default ->
                         addStep(
                                 at,
                                 "a replica is slow",
                                 (simulation, random) -> simulation
                                         .anyMachine(random)
-                                        .slowDown(random.nextLong(10 * VirtualTime.SECOND)));
+                                        .slowDownApplyFor(random.nextLong(10 * VirtualTime.SECOND)));
                 }
             }
         }

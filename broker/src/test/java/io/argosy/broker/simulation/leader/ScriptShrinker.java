@@ -20,7 +20,7 @@ final class ScriptShrinker {
     }
 
     /** @param broken a trial in which a promise was broken */
-    static ScriptResult of(ScriptResult broken) {
+    static ScriptResult shrinkFailure(ScriptResult broken) {
         ScriptShrinker shortest = new ScriptShrinker(broken);
         shortest.shrink();
         return shortest.smallestFailure;

@@ -91,12 +91,12 @@ final class SimpleConsumer extends ReadingClient {
             return;
         }
         Message message = messages.get(next);
-        if (simulation.crashesConsumer(idOf(message))) {
+        if (simulation.shouldConsumerCrashOn(idOf(message))) {
             simulation.crashOnMessage(this, idOf(message));
             return;
         }
         schedule((processingMillis / 2 + random.nextLong(processingMillis + 1)) * VirtualTime.MILLI, () -> {
-            if (!simulation.failsConsumer(idOf(message)) && random.nextInt(MESSAGES_PER_OMITTED_ACK) > 0) {
+            if (!simulation.shouldConsumerFailOn(idOf(message)) && random.nextInt(MESSAGES_PER_OMITTED_ACK) > 0) {
                 acknowledge(topic, message, () -> {});
             }
             process(topic, messages, next + 1);

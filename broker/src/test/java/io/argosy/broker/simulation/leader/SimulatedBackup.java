@@ -56,7 +56,7 @@ final class SimulatedBackup implements AutoCloseable {
 
     private static final long CHECK_INTERVAL_NANOS = 500 * VirtualTime.MILLI;
     private static final long STEP_NANOS = 100 * VirtualTime.MILLI;
-    private static final double HARD_LIMIT_FRACTION = 0.85;
+    private static final double LOG_USAGE_HARD_LIMIT_FRACTION = 0.85;
     private static final List<Fault> FAULTS =
             List.of(Fault.DROP_REQUEST, Fault.DROP_RESPONSE, Fault.DELAY, Fault.REPEAT);
 
@@ -67,8 +67,8 @@ final class SimulatedBackup implements AutoCloseable {
     private final Path directory =
             Path.of(System.getProperty("java.io.tmpdir"), "argosy-simulated-backup-" + UUID.randomUUID());
 
-    private final Map<UUID, Long> checkedIndexes = new HashMap<>();
-    private final Map<UUID, List<RestorablePeriod>> periods = new HashMap<>();
+    private final Map<UUID, Long> checkedIndexByTimeline = new HashMap<>();
+    private final Map<UUID, List<RestorablePeriod>> restorablePeriodsByTimeline = new HashMap<>();
     private Optional<BackupEnvironment> lastEnvironment = Optional.empty();
     private boolean enabled;
     private long appliedIndexAtStart = -1;
@@ -149,8 +149,8 @@ final class SimulatedBackup implements AutoCloseable {
 
     /** Called before a replica checks its retention. */
     void onRetentionCheck(double share) {
-        if (share >= HARD_LIMIT_FRACTION) {
-            checker().allowGap(simulation.time().millis());
+        if (share >= LOG_USAGE_HARD_LIMIT_FRACTION) {
+            checker().allowBackupGap(simulation.time().millis());
         }
     }
 
@@ -171,13 +171,13 @@ final class SimulatedBackup implements AutoCloseable {
 
     private void checkEntries(Timeline timeline) throws IOException {
         JournalHead head = timeline.head();
-        long checked = Math.max(head.start().index(), checkedIndexes.getOrDefault(head.timeline(), 0L));
+        long checked = Math.max(head.start().index(), checkedIndexByTimeline.getOrDefault(head.timeline(), 0L));
         for (Gap gap : head.gaps()) {
             checkEntries(timeline, checked + 1, gap.lastBeforeGap().index());
             checked = Math.max(checked, gap.resumeAfter().index());
         }
         checkEntries(timeline, checked + 1, head.lastPosition().index());
-        checkedIndexes.put(head.timeline(), head.lastPosition().index());
+        checkedIndexByTimeline.put(head.timeline(), head.lastPosition().index());
     }
 
     private void checkEntries(Timeline timeline, long fromIndex, long toIndex) throws IOException {
@@ -191,9 +191,9 @@ final class SimulatedBackup implements AutoCloseable {
             if (previous > 0
                     && simulation.group().entry(previous).term()
                             != chunk.previousPosition().term()) {
-                checker().onJournaled(previous, false);
+                checker().onEntryFoundInJournal(previous, false);
             }
-            chunk.entries().forEach(entry -> checker().onJournaled(entry.index(), isCommitted(entry)));
+            chunk.entries().forEach(entry -> checker().onEntryFoundInJournal(entry.index(), isCommitted(entry)));
         }
         if (!(result instanceof EntryReader.Finished)) {
             checker().onJournalUnreadable(result + " between " + fromIndex + " and " + toIndex);
@@ -213,7 +213,7 @@ final class SimulatedBackup implements AutoCloseable {
     private void checkRestoreWindow(JournalHead head) {
         long windowStartMillis = simulation.timeOfDayMillis() - RESTORE_WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
         List<RestorablePeriod> now = head.restorablePeriods();
-        for (RestorablePeriod before : periods.getOrDefault(head.timeline(), List.of())) {
+        for (RestorablePeriod before : restorablePeriodsByTimeline.getOrDefault(head.timeline(), List.of())) {
             long millis = Math.max(windowStartMillis, before.from().timeMillis());
             if (millis <= before.to().timeMillis()) {
                 checker()
@@ -224,7 +224,7 @@ final class SimulatedBackup implements AutoCloseable {
                                                 && millis <= period.to().timeMillis()));
             }
         }
-        periods.put(head.timeline(), now);
+        restorablePeriodsByTimeline.put(head.timeline(), now);
     }
 
     private void checkGaps(BrokerProcess leader) {
@@ -256,9 +256,9 @@ final class SimulatedBackup implements AutoCloseable {
             awaitRestorable();
         }
         if (random.nextBoolean()) {
-            handOver();
+            simulateHandOver();
         } else {
-            takeOver();
+            simulateStandbyTakeOver();
         }
     }
 
@@ -288,7 +288,7 @@ final class SimulatedBackup implements AutoCloseable {
         });
     }
 
-    private void handOver() {
+    private void simulateHandOver() {
         requestsPerFault = 20;
         runFor(VirtualTime.SECOND, () -> {
             proposeWrite();
@@ -321,7 +321,7 @@ final class SimulatedBackup implements AutoCloseable {
         checker().onHandOver(restorableIndex);
     }
 
-    private void takeOver() {
+    private void simulateStandbyTakeOver() {
         // Let the broker group become idle, so that no write of its own finds the seal.
         runFor(2 * VirtualTime.SECOND, () -> false);
         simulation.checker().recordEvent("a standby takes over");

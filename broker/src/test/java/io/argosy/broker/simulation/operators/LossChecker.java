@@ -18,7 +18,7 @@ final class LossChecker {
     private final Standby.Settings settings;
     private final ObservedStore store;
     private final PromoteStandbyRequest request;
-    private final Optional<Primary.IssuedHandOverMark> mark;
+    private final Optional<Primary.IssuedHandOverMark> handOverMark;
     private final long restoreTimeMillis;
 
     /** The broker group whose messages the operator expects. The standby may have replayed another one. */
@@ -31,17 +31,18 @@ final class LossChecker {
             Simulation simulation,
             Standby.Settings settings,
             PromoteStandbyRequest request,
-            Optional<Primary.IssuedHandOverMark> mark) {
+            Optional<Primary.IssuedHandOverMark> handOverMark) {
         this.simulation = simulation;
         this.settings = settings;
         this.store = settings.sourceStore();
         this.request = request;
-        this.mark = mark;
+        this.handOverMark = handOverMark;
         this.startMillis = simulation.millis();
         this.restoreTimeMillis =
                 settings.targetTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         // If the sites have disagreed about the time, a time does not identify a broker group.
-        this.expectedHistory = mark.map(Primary.IssuedHandOverMark::issuerHistory)
+        this.expectedHistory = handOverMark
+                .map(Primary.IssuedHandOverMark::issuerHistory)
                 .or(() -> settings.targetTime().isPresent() && simulation.hadMajorityClockSkew
                         ? Optional.empty()
                         : store.writerAt(restoreTimeMillis));
@@ -53,14 +54,15 @@ final class LossChecker {
         History replayed = store.writerOf(promotion.getTimeline());
         replayed.messages.stream().filter(promoted::hasMessage).forEach(promoted.history.messages::add);
         promoted.history.takeOverMillis = request.getTakeOver() ? startMillis : 0;
-        History original = wasSuccessorAtRestoreTime(replayed) ? replayed : expectedHistory.orElse(replayed);
+        History original = hadTakenOverAtRestoreTime(replayed) ? replayed : expectedHistory.orElse(replayed);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
                 Optional<Outcome> reason = lossReason(message, original, printed);
                 Rule.NO_SILENT_LOSS.require(
                         reason.isPresent(),
                         () -> message + " is missing"
-                                + mark.filter(given -> !given.store().equals(store))
+                                + handOverMark
+                                        .filter(given -> !given.store().equals(store))
                                         .map(given -> ", because the hand-over went to another store")
                                         .orElse(""));
                 reason.ifPresent(simulation::recordOutcome);
@@ -72,8 +74,8 @@ final class LossChecker {
     }
 
     /** A broker group is the primary from its take-over on, which is shortly before the store has its timeline. */
-    private boolean wasSuccessorAtRestoreTime(History replayed) {
-        return mark.isEmpty()
+    private boolean hadTakenOverAtRestoreTime(History replayed) {
+        return handOverMark.isEmpty()
                 && replayed.takeOverMillis > 0
                 && replayed.takeOverMillis <= restoreTimeMillis
                 && store.startedWritingAfter(replayed, restoreTimeMillis);
@@ -86,9 +88,11 @@ final class LossChecker {
             return Optional.of(Outcome.LOST_BY_RETENTION);
         }
         if (inAnnounced && message.index() <= printed.getEndIndex()) {
-            return listsOffset(printed, message.offset()) ? Optional.of(Outcome.LOST_IN_SALVAGE) : Optional.empty();
+            return reportListsOffset(printed, message.offset())
+                    ? Optional.of(Outcome.LOST_IN_SALVAGE)
+                    : Optional.empty();
         }
-        if (mark.isPresent()) {
+        if (handOverMark.isPresent()) {
             return Optional.empty();
         }
         if (isLossReported(printed, PromotionLoss.NEWER_ENTRIES)) {
@@ -105,7 +109,7 @@ final class LossChecker {
         return message.index() > uploadedIndex ? Optional.of(Outcome.LOST_WITHOUT_UPLOAD) : Optional.empty();
     }
 
-    private static boolean listsOffset(PromotionReport printed, long offset) {
+    private static boolean reportListsOffset(PromotionReport printed, long offset) {
         return OFFSETS_PATTERN
                 .matcher(PromotionReports.operatorNotices(printed).toString())
                 .results()

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /** An object store that records uploads and seals from the requests that it receives, without the archive's readers. */
 final class ObservedStore {
-    private static final String JOURNAL = "/journal/";
+    private static final String JOURNAL_KEY_PART = "/journal/";
     private static final Pattern CHUNK_KEY = Pattern.compile("/log/\\d{19}-(\\d{19})-");
 
     private record Commit(String key, History writer, long previousUploadedIndex) {}
@@ -31,11 +31,11 @@ final class ObservedStore {
     private final Simulation simulation;
     private final String url;
     private final InMemoryStore objects = new InMemoryStore();
-    private final Map<String, History> writerOfTimeline = new HashMap<>();
+    private final Map<String, History> writersByTimeline = new HashMap<>();
     private final NavigableMap<Long, History> writersByStartMillis = new TreeMap<>();
     private final Map<History, Long> uploadedIndexes = new HashMap<>();
     private final List<Commit> commits = new ArrayList<>();
-    private final Set<String> sealKeys = new HashSet<>();
+    private final Set<String> timelineSealKeys = new HashSet<>();
     private final Set<String> corruptKeys = new HashSet<>();
 
     ObservedStore(Simulation simulation) {
@@ -48,7 +48,7 @@ final class ObservedStore {
     }
 
     History writerOf(String timeline) {
-        return Objects.requireNonNull(writerOfTimeline.get(timeline));
+        return Objects.requireNonNull(writersByTimeline.get(timeline));
     }
 
     /** Returns the broker group that had most recently begun a timeline at the given time. */
@@ -65,8 +65,8 @@ final class ObservedStore {
         return uploadedIndexes.getOrDefault(writer, 0L);
     }
 
-    int sealCount() {
-        return sealKeys.size();
+    int timelineSealCount() {
+        return timelineSealKeys.size();
     }
 
     boolean isIntact() {
@@ -75,7 +75,8 @@ final class ObservedStore {
 
     /** Deletes an object or changes one of its bytes. */
     void corruptObject() {
-        String kind = simulation.pick(List.of("/log/", "/log/", JOURNAL, "/users/", "/state/", "/manifest/", "/head/"));
+        String kind = simulation.pick(
+                List.of("/log/", "/log/", JOURNAL_KEY_PART, "/users/", "/state/", "/manifest/", "/head/"));
         List<String> keys =
                 objects.keys().stream().filter(key -> key.contains(kind)).toList();
         if (keys.isEmpty()) {
@@ -87,7 +88,7 @@ final class ObservedStore {
             if (simulation.oneIn(2)) {
                 simulation.log(url + " loses " + key);
                 objects.delete(key);
-                forgetErasedCommits();
+                dropCommitsMissingFromStore();
             } else {
                 simulation.log(url + " corrupts " + key);
                 byte[] bytes = objects.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
@@ -100,12 +101,12 @@ final class ObservedStore {
     }
 
     /** A store that has lost both its newest record and that record's head marker is as if the commit had never arrived. */
-    private void forgetErasedCommits() {
+    private void dropCommitsMissingFromStore() {
         Set<String> keys = Set.copyOf(objects.keys());
         Set<History> writersWithLaterCommit = new HashSet<>();
         for (int i = commits.size() - 1; i >= 0; i--) {
             Commit commit = commits.get(i);
-            if (keys.contains(commit.key()) || keys.contains(commit.key().replace(JOURNAL, "/head/"))) {
+            if (keys.contains(commit.key()) || keys.contains(commit.key().replace(JOURNAL_KEY_PART, "/head/"))) {
                 writersWithLaterCommit.add(commit.writer());
             } else if (!writersWithLaterCommit.contains(commit.writer())) {
                 uploadedIndexes.put(commit.writer(), commit.previousUploadedIndex());
@@ -123,48 +124,48 @@ final class ObservedStore {
     }
 
     private static String timelineOf(String journalKey) {
-        return journalKey.substring(journalKey.indexOf('/') + 1, journalKey.indexOf(JOURNAL));
+        return journalKey.substring(journalKey.indexOf('/') + 1, journalKey.indexOf(JOURNAL_KEY_PART));
     }
 
     private final class Client implements ObjectStore {
         private final StoreNetwork network;
         private final Optional<History> primary;
-        private final Runnable onSealRead;
-        private int commitsAtLastListing;
+        private final Runnable onTimelineSealRead;
+        private int commitCountAtLastListing;
 
-        Client(StoreNetwork network, Optional<History> primary, Runnable onSealRead) {
+        Client(StoreNetwork network, Optional<History> primary, Runnable onTimelineSealRead) {
             this.network = network;
             this.primary = primary;
-            this.onSealRead = onSealRead;
+            this.onTimelineSealRead = onTimelineSealRead;
         }
 
         @Override
         public boolean create(String key, ObjectContent content) throws IOException {
-            boolean journal = key.contains(JOURNAL);
+            boolean journal = key.contains(JOURNAL_KEY_PART);
             network.transmit(journal);
             byte[] bytes = content.open().readNBytes(content.sizeBytes());
             boolean created = objects.create(key, bytes);
             if (created && journal) {
-                recordWritten(key, bytes);
+                recordWrittenObject(key, bytes);
             }
             network.transmit(journal);
             return created;
         }
 
-        private void recordWritten(String key, byte[] content) {
+        private void recordWrittenObject(String key, byte[] content) {
             if (primary.isEmpty()) {
                 simulation.log(url + " is sealed by " + key);
-                sealKeys.add(key);
+                timelineSealKeys.add(key);
                 // A record that is both written and lost while the seal is in flight cannot be seen, so it is no
                 // upload.
                 commits.stream()
-                        .skip(commitsAtLastListing)
+                        .skip(commitCountAtLastListing)
                         .filter(commit -> commit.key().equals(key))
                         .forEach(lost -> uploadedIndexes.put(lost.writer(), lost.previousUploadedIndex()));
                 return;
             }
             commits.add(new Commit(key, primary.get(), uploadedIndex(primary.get())));
-            if (writerOfTimeline.putIfAbsent(timelineOf(key), primary.get()) == null) {
+            if (writersByTimeline.putIfAbsent(timelineOf(key), primary.get()) == null) {
                 simulation.log(url + " has the new timeline " + timelineOf(key));
                 writersByStartMillis.put(simulation.millis(), primary.get());
             }
@@ -180,10 +181,10 @@ final class ObservedStore {
             Optional<byte[]> bytes = objects.get(key, position, length);
             if (bytes.isPresent()
                     && bytes.get().length < length
-                    && sealKeys.contains(key)
+                    && timelineSealKeys.contains(key)
                     && !corruptKeys.contains(key)
                     && primary.equals(Optional.of(writerOf(timelineOf(key))))) {
-                onSealRead.run();
+                onTimelineSealRead.run();
             }
             return bytes;
         }
@@ -191,7 +192,7 @@ final class ObservedStore {
         @Override
         public List<ListedObject> list(String directory, String afterKey, int limit) throws IOException {
             network.transmit(false);
-            commitsAtLastListing = commits.size();
+            commitCountAtLastListing = commits.size();
             return objects.list(directory, afterKey, limit);
         }
 

@@ -19,7 +19,7 @@ final class Operator {
     private final Simulation simulation;
     private final List<Site> sites;
     private final List<ObservedStore> stores = new ArrayList<>();
-    private final List<Instant> pastTimes = new ArrayList<>();
+    private final List<Instant> candidateRestoreTimes = new ArrayList<>();
 
     /** The mark that the last hand-over has printed, which may be outdated. */
     private Optional<Primary.IssuedHandOverMark> lastHandOverMark = Optional.empty();
@@ -34,7 +34,7 @@ final class Operator {
         Primary primary = first.replaceClusterWith(Primary.bootstrap(first));
         try {
             primary.send();
-            primary.changeBackup(Action.ENABLE);
+            primary.runBackupCommand(Action.ENABLE);
             simulation.await(Duration.ofSeconds(3), () -> primary.hasBackupState(BackupInfo.State.ARCHIVING));
             sites.stream()
                     .filter(site -> site.clockSkewMillis.length > 1 && simulation.oneIn(2))
@@ -63,7 +63,7 @@ final class Operator {
         simulation.advanceTime(simulation.random.nextInt(simulation.oneIn(3) ? 100 : 3000));
         for (Primary primary : primaries()) {
             primary.send();
-            pastTimes.add(Instant.ofEpochMilli(primary.site.medianClockMillis()));
+            candidateRestoreTimes.add(Instant.ofEpochMilli(primary.site.medianClockMillis()));
             if (!stores.contains(primary.store)) {
                 stores.add(primary.store);
             }
@@ -84,21 +84,21 @@ final class Operator {
         Site site = serving.isEmpty() || simulation.oneIn(6) ? simulation.pick(sites) : simulation.pick(serving).site;
         Site other = otherSite(site);
         if (site.primary().isEmpty()) {
-            promoteUnplanned(simulation.oneIn(2) ? restore(site) : standbyAt(site));
+            promoteUnplanned(simulation.oneIn(2) ? restore(site) : getOrStartStandby(site));
             return;
         }
         Primary primary = site.primary().get();
         switch (simulation.random.nextInt(24)) {
-            case 0 -> primary.changeBackup(Action.ENABLE);
+            case 0 -> primary.runBackupCommand(Action.ENABLE);
             case 1 ->
-                primary.changeBackup(primary.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
-            case 2 -> primary.changeBackup(Action.RESET);
-            case 3 -> primary.changeBackup(Action.CANCEL_HAND_OVER);
-            case 4 -> primary.changeBackup(Action.HAND_OVER);
+                primary.runBackupCommand(primary.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
+            case 2 -> primary.runBackupCommand(Action.RESET);
+            case 3 -> primary.runBackupCommand(Action.CANCEL_HAND_OVER);
+            case 4 -> primary.runBackupCommand(Action.HAND_OVER);
             case 5 -> moveBackup(primary);
             case 6, 7 -> restore(other);
-            case 8, 9, 10 -> handOver(primary, standbyAt(other));
-            case 11, 12 -> promoteUnplanned(standbyAt(other));
+            case 8, 9, 10 -> handOver(primary, getOrStartStandby(other));
+            case 11, 12 -> promoteUnplanned(getOrStartStandby(other));
             case 13 -> promoteUnplanned(restore(site));
             case 14 -> primary.store.corruptObject();
             case 15 -> {
@@ -149,11 +149,11 @@ final class Operator {
     private void moveBackup(Primary primary) {
         Primary restarted = primary.restart(randomStore());
         if (!simulation.oneIn(4)) {
-            restarted.changeBackup(restarted.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+            restarted.runBackupCommand(restarted.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         }
     }
 
-    private Standby standbyAt(Site site) {
+    private Standby getOrStartStandby(Site site) {
         return site.standby().orElseGet(() -> restore(site));
     }
 
@@ -164,14 +164,14 @@ final class Operator {
                 new Standby.Settings(
                         from,
                         simulation.oneIn(6) ? randomStore() : from,
-                        simulation.oneIn(4) ? Optional.of(simulation.pick(pastTimes)) : Optional.empty(),
+                        simulation.oneIn(4) ? Optional.of(simulation.pick(candidateRestoreTimes)) : Optional.empty(),
                         !from.isIntact() && simulation.oneIn(2),
                         simulation.oneIn(16))));
     }
 
     /** Hands over without checking the standby. A second operator may try to undo the hand-over at the same time. */
     private void handOver(Primary primary, Standby standby) {
-        if (!primary.changeBackup(Action.HAND_OVER)
+        if (!primary.runBackupCommand(Action.HAND_OVER)
                 || !simulation.await(
                         Duration.ofSeconds(3), () -> primary.handOverMark().isPresent())) {
             return;
@@ -183,7 +183,7 @@ final class Operator {
         switch (simulation.random.nextInt(4)) {
             case 0 -> {
                 interruptPromotion(standby.site, () -> {
-                    simulation.recordOutcomeIf(primary.changeBackup(undo), Outcome.CANCEL_WINS_AGAINST_PROMOTION);
+                    simulation.recordOutcomeIf(primary.runBackupCommand(undo), Outcome.CANCEL_WINS_AGAINST_PROMOTION);
                     primary.send();
                 });
                 attempt.run();
@@ -191,14 +191,14 @@ final class Operator {
             case 1 -> {
                 primary.site.network.interruptAfter(
                         0, simulation.random.nextInt(24), () -> simulation.recordFailureOf(attempt::run));
-                primary.changeBackup(undo);
+                primary.runBackupCommand(undo);
                 primary.site.network.cancelInterruption();
                 simulation.recordOutcomeIf(primary.history.handedOver, Outcome.PROMOTION_WINS_AGAINST_CANCEL);
             }
             case 2 -> {
                 disconnect(primary.site);
                 attempt.run();
-                primary.changeBackup(undo);
+                primary.runBackupCommand(undo);
             }
             default -> promote(standby, true, lastHandOverMark);
         }
@@ -218,7 +218,7 @@ final class Operator {
             switch (simulation.random.nextInt(8)) {
                 case 0 -> disconnect(standby.site);
                 case 1, 2 -> standby.settings.sourceStore().corruptObject();
-                case 3 -> primary.ifPresent(running -> running.changeBackup(Action.RESET));
+                case 3 -> primary.ifPresent(running -> running.runBackupCommand(Action.RESET));
                 default -> {}
             }
         });

@@ -47,7 +47,7 @@ class OperatorSeedsTest {
 
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void noSeedViolatesARuleAndALongRunReachesEveryOutcome() {
+    void seededSimulationsViolateNoRuleAndCoverEveryOutcome() {
         long first = Long.getLong("argosy.firstSeed", 1);
         List<Simulation.Result> results = LongStream.range(first, first + SEEDS)
                 .parallel()

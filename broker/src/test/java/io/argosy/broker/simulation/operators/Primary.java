@@ -78,7 +78,7 @@ final class Primary implements ScheduledTaskThread {
         state = ReplicatedState.of(stateStore);
         raft = new SingleNodeRaft(state.machine(), log);
         raft.setMembers(membership);
-        raft.leadInTerm(log.isEmpty() ? 1 : log.get(log.size() - 1).term() + 1);
+        raft.becomeLeaderInTerm(log.isEmpty() ? 1 : log.get(log.size() - 1).term() + 1);
         BackupFence fence =
                 new BackupFence(Simulation.GROUP, () -> state.backup().current().mode());
         proposer = new CommandProposer(raft, state.machine()::result, fence);
@@ -144,7 +144,7 @@ final class Primary implements ScheduledTaskThread {
     }
 
     static Primary fromPromotion(Site site, ObservedStore store, ReplicaData data) {
-        return new Primary(site, store, new History(), data.membership, data.store, data.logWithBase());
+        return new Primary(site, store, new History(), data.membership, data.store, data.logWithSnapshotPlaceholder());
     }
 
     Primary restart(ObservedStore backup) {
@@ -237,16 +237,16 @@ final class Primary implements ScheduledTaskThread {
     }
 
     /** Runs an operator's command while sends are in flight, and returns whether it has succeeded. */
-    boolean changeBackup(Action action) {
+    boolean runBackupCommand(Action action) {
         if (simulation.oneIn(2)) {
             delayCommits();
             schedule(simulation.random.nextInt(10), this::send);
         }
         var response = archiver.control()
-                .change(
+                .applyChangeRequest(
                         new BackupControl.Request(
                                 action, Duration.ZERO, simulation.bug == PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE),
-                        archiver.probe()::probeAsFollower);
+                        archiver.storeProbe()::probeAsFollower);
         Rule.CORRECT_PROCEDURE_SUCCEEDS.require(
                 simulation.await(Duration.ofMinutes(1), response::isDone), () -> action + " gets no response");
         Optional<String> error = ((CommandProposer.Outcome.Done<Optional<String>>) response.join()).result();

@@ -36,7 +36,7 @@ final class Procedures {
         simulation.advanceTime(2 * Primary.BACKUP_INTERVAL.toMillis());
         if (primary.hasBackupState(BackupInfo.State.HANDING_OVER)
                 || primary.hasBackupState(BackupInfo.State.HANDED_OVER)) {
-            primary.changeBackup(Action.CANCEL_HAND_OVER);
+            primary.runBackupCommand(Action.CANCEL_HAND_OVER);
         }
         if (primary.isFenced()) {
             return;
@@ -48,20 +48,20 @@ final class Procedures {
             case 0, 1 -> procedures.handOver();
             case 2 -> procedures.cancelHandOver();
             case 3 -> procedures.takeOver();
-            default -> procedures.restoreToATime();
+            default -> procedures.restoreToPointInTime();
         }
         // Only a restore shows whether a wrong clock has misdated the backup of the promoted site.
         if (Arrays.stream(other.clockSkewMillis).anyMatch(skew -> skew != 0)) {
             other.primary()
                     .filter(promoted -> promoted.hasBackupState(BackupInfo.State.ARCHIVING)
                             && before.filter(promoted::equals).isEmpty())
-                    .ifPresent(promoted -> new Procedures(promoted, primary.site).restoreToATime());
+                    .ifPresent(promoted -> new Procedures(promoted, primary.site).restoreToPointInTime());
         }
     }
 
     static Primary backUpToNewStore(Primary primary) {
         Primary restarted = primary.restart(new ObservedStore(primary.site.simulation));
-        changeBackup(restarted, restarted.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+        runBackupCommand(restarted, restarted.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         awaitState(restarted, BackupInfo.State.ARCHIVING);
         return restarted;
     }
@@ -69,15 +69,15 @@ final class Procedures {
     private void handOver() {
         Standby standby = awaitStandby(Optional.empty());
         primary.send();
-        changeBackup(primary, Action.HAND_OVER);
+        runBackupCommand(primary, Action.HAND_OVER);
         awaitState(primary, BackupInfo.State.HANDED_OVER);
         promote(standby, true, Optional.of(primary.handOverMark().orElseThrow()));
     }
 
     private void cancelHandOver() {
-        changeBackup(primary, Action.HAND_OVER);
+        runBackupCommand(primary, Action.HAND_OVER);
         simulation.advanceTime(simulation.random.nextInt(500));
-        changeBackup(primary, Action.CANCEL_HAND_OVER);
+        runBackupCommand(primary, Action.CANCEL_HAND_OVER);
         requireAcceptsSends(primary);
     }
 
@@ -91,7 +91,7 @@ final class Procedures {
         promote(standby, true, Optional.empty());
     }
 
-    private void restoreToATime() {
+    private void restoreToPointInTime() {
         requireAcceptsSends(primary);
         Instant time = Instant.ofEpochMilli(simulation.millis());
         simulation.advanceTime(simulation.random.nextInt(1, 1000));
@@ -126,13 +126,13 @@ final class Procedures {
         Operator.interruptPromotion(
                 otherSite,
                 takeOver && simulation.oneIn(2) ? () -> otherSite.network.down = true : primary::sendAndUpload);
-        int sealsBefore = primary.store.sealCount();
+        int sealsBefore = primary.store.timelineSealCount();
         PromotionAttempt attempt = new PromotionAttempt(standby, takeOver, mark, List.of());
         Optional<Primary> promoted = attempt.run();
         boolean storeFailed = otherSite.network.down;
         otherSite.network.down = false;
         if (promoted.isEmpty() && storeFailed) {
-            simulation.recordOutcomeIf(primary.store.sealCount() > sealsBefore, Outcome.RESUMED_AFTER_SEAL);
+            simulation.recordOutcomeIf(primary.store.timelineSealCount() > sealsBefore, Outcome.RESUMED_AFTER_SEAL);
             promoted = attempt.run();
         }
         require(promoted.isPresent(), attempt::error);
@@ -151,8 +151,8 @@ final class Procedures {
                 () -> "a send fails: " + group.backupStatus());
     }
 
-    private static void changeBackup(Primary group, Action action) {
-        require(group.changeBackup(action), () -> action + " is rejected");
+    private static void runBackupCommand(Primary group, Action action) {
+        require(group.runBackupCommand(action), () -> action + " is rejected");
     }
 
     private static void awaitState(Primary group, BackupInfo.State state) {

@@ -16,22 +16,27 @@ import java.util.Optional;
 final class PromotionAttempt {
     private final Simulation simulation;
     private final Standby standby;
-    private final Optional<Primary.IssuedHandOverMark> mark;
+    private final Optional<Primary.IssuedHandOverMark> handOverMark;
     private final PromoteStandbyRequest request;
     private PromotionReport printedReport = PromotionReport.getDefaultInstance();
     private String error = "";
 
     PromotionAttempt(
-            Standby standby, boolean takeOver, Optional<Primary.IssuedHandOverMark> mark, List<String> acceptedLosses) {
+            Standby standby,
+            boolean takeOver,
+            Optional<Primary.IssuedHandOverMark> handOverMark,
+            List<String> acceptedLosses) {
         this.simulation = standby.site.simulation;
         this.standby = standby;
-        this.mark = mark;
+        this.handOverMark = handOverMark;
         this.request = PromoteStandbyRequest.newBuilder()
                 .setTakeOver(takeOver)
                 .setExpectedMark(
                         simulation.bug == PlantedBug.MARK_IS_IGNORED
                                 ? ""
-                                : mark.map(Primary.IssuedHandOverMark::text).orElse(""))
+                                : handOverMark
+                                        .map(Primary.IssuedHandOverMark::text)
+                                        .orElse(""))
                 .addAllAcceptedLosses(acceptedLosses)
                 .build();
     }
@@ -54,10 +59,12 @@ final class PromotionAttempt {
         ObservedStore store = standby.settings.sourceStore();
         int position = simulation.random.nextInt(site.clockSkewMillis.length);
         site.log("promotes at replica " + (position + 1) + (request.getTakeOver() ? " --take-over" : " --copy")
-                + mark.map(expected -> " --expect-mark " + expected.text()).orElse("") + " accepting "
+                + handOverMark
+                        .map(expected -> " --expect-mark " + expected.text())
+                        .orElse("") + " accepting "
                 + request.getAcceptedLossesList());
-        LossChecker checker = new LossChecker(simulation, standby.settings, request, mark);
-        int sealsBefore = store.sealCount();
+        LossChecker checker = new LossChecker(simulation, standby.settings, request, handOverMark);
+        int sealsBefore = store.timelineSealCount();
         Promotion promotion;
         try {
             printedReport = standby.replica(position).checkPromotion(request);
@@ -78,9 +85,9 @@ final class PromotionAttempt {
         Primary promoted = site.replaceClusterWith(
                 Primary.fromPromotion(site, standby.settings.backupStore(), standby.finishPromotion(promotion)));
         checker.check(printedReport, promotion, promoted);
-        mark.ifPresent(expected -> expected.issuerHistory().handedOver = true);
+        handOverMark.ifPresent(expected -> expected.issuerHistory().handedOver = true);
         simulation.recordOutcome(
-                mark.isPresent()
+                handOverMark.isPresent()
                         ? Outcome.PLANNED_HAND_OVER
                         : request.getTakeOver() ? Outcome.UNPLANNED_TAKE_OVER : Outcome.COPY);
         simulation.recordOutcomeIf(site.clockSkewMillis[position] != 0, Outcome.PROMOTION_AT_A_WRONG_CLOCK);
@@ -93,7 +100,7 @@ final class PromotionAttempt {
         error = message;
         standby.site.log("is not promoted: " + message);
         ObservedStore store = standby.settings.sourceStore();
-        boolean sealedNow = store.sealCount() > sealsBefore;
+        boolean sealedNow = store.timelineSealCount() > sealsBefore;
         // If the response to an earlier seal was lost, only the store can tell that it was written.
         boolean mustSaySo = sealedNow || (standby.hasSealedBackup && store.isIntact() && !standby.site.network.down);
         standby.hasSealedBackup |= sealedNow;

@@ -76,7 +76,7 @@ final class ReplicaData implements ReplayTarget {
     }
 
     /** Returns the log, preceded by a placeholder that has the index and the term of the last deleted entry. */
-    List<LogEntry> logWithBase() {
+    List<LogEntry> logWithSnapshotPlaceholder() {
         List<LogEntry> entries = new ArrayList<>(log);
         if (basePosition.index() > 0) {
             entries.add(
@@ -86,7 +86,7 @@ final class ReplicaData implements ReplayTarget {
     }
 
     /** Returns whether two logs with the same last index have the same entries where they overlap. */
-    boolean agreesWith(ReplicaData other) {
+    boolean hasSameOverlappingEntries(ReplicaData other) {
         return IntStream.rangeClosed(1, Math.min(log.size(), other.log.size()))
                 .allMatch(back -> log.get(log.size() - back).payloadCrc()
                         == other.log.get(other.log.size() - back).payloadCrc());

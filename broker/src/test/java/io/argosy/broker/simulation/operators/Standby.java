@@ -106,7 +106,8 @@ final class Standby {
                 .toList();
         Rule.NO_SILENT_LOSS.require(!complete.isEmpty(), () -> "no replica has the promoted log");
         ReplicaData elected = simulation.pick(complete);
-        Rule.NO_SILENT_LOSS.require(complete.stream().allMatch(elected::agreesWith), () -> "the replicas' logs differ");
+        Rule.NO_SILENT_LOSS.require(
+                complete.stream().allMatch(elected::hasSameOverlappingEntries), () -> "the replicas' logs differ");
         return elected;
     }
 
@@ -164,7 +165,7 @@ final class Standby {
 
         void poll() {
             try {
-                process.poll();
+                process.pollPeers();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -10,26 +10,26 @@ import java.util.Optional;
 final class StoreNetwork {
     boolean down;
 
-    private Optional<Runnable> interruption = Optional.empty();
-    private int journalTransmissionsLeft;
-    private int transmissionsLeft;
+    private Optional<Runnable> pendingInterruptAction = Optional.empty();
+    private int journalWritesUntilInterrupt;
+    private int transmissionsUntilInterrupt;
 
     /** Runs the action once, after a number of transmissions of journal writes and then a number of any kind. */
     void interruptAfter(int journalTransmissions, int transmissions, Runnable action) {
-        journalTransmissionsLeft = journalTransmissions;
-        transmissionsLeft = transmissions;
-        interruption = Optional.of(action);
+        journalWritesUntilInterrupt = journalTransmissions;
+        transmissionsUntilInterrupt = transmissions;
+        pendingInterruptAction = Optional.of(action);
     }
 
     void cancelInterruption() {
-        interruption = Optional.empty();
+        pendingInterruptAction = Optional.empty();
     }
 
     void transmit(boolean journalWrite) throws IOException {
-        if (journalTransmissionsLeft > 0) {
-            journalTransmissionsLeft -= journalWrite ? 1 : 0;
-        } else if (interruption.isPresent() && transmissionsLeft-- == 0) {
-            Runnable action = interruption.get();
+        if (journalWritesUntilInterrupt > 0) {
+            journalWritesUntilInterrupt -= journalWrite ? 1 : 0;
+        } else if (pendingInterruptAction.isPresent() && transmissionsUntilInterrupt-- == 0) {
+            Runnable action = pendingInterruptAction.get();
             cancelInterruption();
             action.run();
         }

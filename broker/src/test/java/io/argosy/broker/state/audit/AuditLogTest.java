@@ -28,7 +28,7 @@ class AuditLogTest {
     private long recordEvent(String room, int kept, String text) {
         ByteBuffer payload = new RecordAuditEvent(
                         1,
-                        RecordAuditEvent.NEW_EVENT,
+                        RecordAuditEvent.NEW_EVENT_NUMBER,
                         room,
                         kept,
                         ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)))
@@ -56,11 +56,11 @@ class AuditLogTest {
 
     @Test
     void eventsAreListedNewestFirstWithTheirOutcomes() {
-        long first = applyAuditEvent(RecordAuditEvent.NEW_EVENT, "a", 10);
-        long second = applyAuditEvent(RecordAuditEvent.NEW_EVENT, "b", 20);
+        long first = applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "a", 10);
+        long second = applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "b", 20);
         applyAuditEvent(first, "done", 30);
         writeToStore();
-        applyAuditEvent(RecordAuditEvent.NEW_EVENT, "c", 40);
+        applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "c", 40);
         applyAuditEvent(second, "refused", 50);
         writeToStore();
 
@@ -72,19 +72,19 @@ class AuditLogTest {
 
     @Test
     void sequenceNumbersContinueAfterARestart() {
-        applyAuditEvent(RecordAuditEvent.NEW_EVENT, "a", 10);
+        applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "a", 10);
         applyAuditEvent(1, "done", 11);
         writeToStore();
 
         auditLog = new AuditLog(store);
 
-        assertThat(applyAuditEvent(RecordAuditEvent.NEW_EVENT, "b", 20)).isEqualTo(2);
+        assertThat(applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "b", 20)).isEqualTo(2);
     }
 
     @Test
     void oldestEventsAreEvictedAndTheirLateOutcomesIgnored() {
         for (int i = 1; i <= AuditLog.EVENTS_MAX + 2; i++) {
-            applyAuditEvent(RecordAuditEvent.NEW_EVENT, "x", i);
+            applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "x", i);
         }
         writeToStore();
         applyAuditEvent(2, "done", 1);
@@ -102,7 +102,7 @@ class AuditLogTest {
 
     @Test
     void auditCategoryEvictsOnlyItsOwnEvents() {
-        applyAuditEvent(RecordAuditEvent.NEW_EVENT, "before rooms", 1);
+        applyAuditEvent(RecordAuditEvent.NEW_EVENT_NUMBER, "before rooms", 1);
         recordEvent("rights", 10, "create user");
         long first = recordEvent("change:shop", 3, "a");
         for (int i = 0; i < AuditLog.EVENTS_MAX + 10; i++) {

@@ -78,19 +78,19 @@ final class BackupTableTest {
         }
         enableBackup();
 
-        assertThat(apply(new TrimLog(2, 30)).gapsTotal()).isZero();
+        assertThat(apply(new TrimLog(2, 30)).totalGapCount()).isZero();
         assertThat(apply(new TrimLog(3, 40)).gaps()).containsExactly(new Gap(31, 40, 1, 3, 0));
     }
 
     @Test
-    void gapAfterAResetCoversOnlyEntriesMissingFromAllTimelines() {
+    void backupGapAfterAResetExcludesPreviouslyArchivedEntries() {
         enableBackup();
         recordBackupProgress(1, 1, 50, 40);
         configure(Action.RESET);
         apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0));
         configure(Action.RESET);
 
-        assertThat(apply(new TrimLog(2, 50)).gapsTotal()).isZero();
+        assertThat(apply(new TrimLog(2, 50)).totalGapCount()).isZero();
         assertThat(apply(new TrimLog(3, 60)).gaps()).containsExactly(new Gap(51, 60, 1, 3, 0));
     }
 
@@ -113,7 +113,7 @@ final class BackupTableTest {
 
         assertThat(recordBackupProgress(3000, 2, 70, 40).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 0));
         assertThat(recordBackupProgress(3000, 3, 80, 75).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 750));
-        assertThat(apply(new TrimLog(4000, 90)).gapsTotal()).isEqualTo(2);
+        assertThat(apply(new TrimLog(4000, 90)).totalGapCount()).isEqualTo(2);
     }
 
     @Test
@@ -125,7 +125,7 @@ final class BackupTableTest {
         BackupState later = recordBackupProgress(BackupState.RESTORE_WINDOW_DEFAULT.toMillis() + 751, 2, 90, 75);
 
         assertThat(later.gaps()).isEmpty();
-        assertThat(later.gapsTotal()).isEqualTo(1);
+        assertThat(later.totalGapCount()).isEqualTo(1);
     }
 
     @Test

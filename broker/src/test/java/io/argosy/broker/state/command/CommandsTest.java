@@ -49,8 +49,8 @@ class CommandsTest {
         assertThat(read.topicId()).isEqualTo(7);
         assertThat(read.queueId()).isEqualTo(3);
         assertThat(read.timestampMillis()).isEqualTo(0x0102030405060708L);
-        assertThat(read.clientHashHigh()).isEqualTo(1);
-        assertThat(read.clientHashLow()).isEqualTo(2);
+        assertThat(read.clientHashHighBits()).isEqualTo(1);
+        assertThat(read.clientHashLowBits()).isEqualTo(2);
         assertThat(read.count()).isEqualTo(2);
         assertThat(hex(read.message(0))).isEqualTo("6f6e65");
         assertThat(hex(read.message(1))).isEqualTo("74776f");
@@ -119,7 +119,7 @@ class CommandsTest {
         assertThat(RecordAuditEvent.decode(note.encode())).isEqualTo(note);
 
         RecordAuditEvent inRoom =
-                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
+                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT_NUMBER, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
         assertThat(hex(inRoom.encode()))
                 .isEqualTo("1202" + "0000000000000001" + "0000000000000000" + "0002" + "6162" + "00000005" + "00000002"
                         + "0708");
@@ -259,8 +259,8 @@ class CommandsTest {
                 conditionalEnqueue(),
                 new ConfigureConsumerGroup(1, "g", groupSettings()),
                 new TrimLog(1, 9),
-                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT, ByteBuffer.wrap(new byte[3])),
-                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT, "room", 5, ByteBuffer.wrap(new byte[3])));
+                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT_NUMBER, ByteBuffer.wrap(new byte[3])),
+                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT_NUMBER, "room", 5, ByteBuffer.wrap(new byte[3])));
         for (int i = 0; i < commands.size(); i++) {
             ByteBuffer whole = commands.get(i).encode();
             Function<ByteBuffer, Command> decode = decoders.get(i);

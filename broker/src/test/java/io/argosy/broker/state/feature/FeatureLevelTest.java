@@ -19,7 +19,7 @@ final class FeatureLevelTest {
     private final LeaderFixture leader = new LeaderFixture(store);
 
     @Test
-    void nothingIsWrittenBeforeTheLevelRises() {
+    void noFeatureLevelIsStoredUntilTheFirstRaise() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
 
         assertThat(leader.features.current()).isEqualTo(Feature.LEVEL_FIRST);

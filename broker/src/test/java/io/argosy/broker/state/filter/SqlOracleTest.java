@@ -40,7 +40,7 @@ class SqlOracleTest {
         int compared = 0;
         int held = 0;
         for (int i = 0; i < CONDITION_COUNT; i++) {
-            String condition = randomOr(3);
+            String condition = randomOrExpression(3);
             Map<String, String> message = randomMessageProperties();
 
             Optional<SqlNode> ours = tryParse(condition);
@@ -120,12 +120,12 @@ class SqlOracleTest {
     }
 
     @Test
-    void andAndOrAreCommutative() {
+    void conjunctionAndDisjunctionAreCommutative() {
         random = new Random(4);
         int held = 0;
         for (int i = 0; i < CONDITION_COUNT; i++) {
-            String first = "(" + randomOr(2) + ")";
-            String second = "(" + randomOr(2) + ")";
+            String first = "(" + randomOrExpression(2) + ")";
+            String second = "(" + randomOrExpression(2) + ")";
             String word = random.nextBoolean() ? " OR " : " AND ";
             Optional<SqlNode> condition = tryParse(first + word + second);
             if (condition.isPresent()) {
@@ -191,7 +191,7 @@ class SqlOracleTest {
         return message;
     }
 
-    private String randomOr(int depth) {
+    private String randomOrExpression(int depth) {
         return joinRandomParts(depth, " OR ", () -> joinRandomParts(depth, " and ", () -> randomEquality(depth)));
     }
 
@@ -220,13 +220,14 @@ class SqlOracleTest {
             case 2 -> randomUnary(depth) + " < " + randomUnary(depth);
             case 3 -> randomUnary(depth) + " <= " + randomUnary(depth);
             case 4 ->
-                randomUnary(depth) + optionalNot() + " BETWEEN " + randomUnary(depth) + " AND " + randomUnary(depth);
+                randomUnary(depth) + optionalNotKeyword() + " BETWEEN " + randomUnary(depth) + " AND "
+                        + randomUnary(depth);
             case 5 ->
-                randomUnary(depth) + optionalNot() + " IN (" + randomStringLiteral() + ", " + randomStringLiteral()
-                        + ")";
-            case 6 -> randomUnary(depth) + optionalNot() + " contains " + randomStringLiteral();
-            case 7 -> randomUnary(depth) + optionalNot() + " STARTSWITH " + randomStringLiteral();
-            case 8 -> randomUnary(depth) + optionalNot() + " ENDSWITH " + randomStringLiteral();
+                randomUnary(depth) + optionalNotKeyword() + " IN (" + randomStringLiteral() + ", "
+                        + randomStringLiteral() + ")";
+            case 6 -> randomUnary(depth) + optionalNotKeyword() + " contains " + randomStringLiteral();
+            case 7 -> randomUnary(depth) + optionalNotKeyword() + " STARTSWITH " + randomStringLiteral();
+            case 8 -> randomUnary(depth) + optionalNotKeyword() + " ENDSWITH " + randomStringLiteral();
             default -> randomUnary(depth);
         };
     }
@@ -236,7 +237,7 @@ class SqlOracleTest {
             case 0 -> "NOT " + randomUnary(depth);
             case 1 -> "- " + randomUnary(depth);
             case 2 -> "+" + randomUnary(depth);
-            case 3 -> depth > 0 ? "(" + randomOr(depth - 1) + ")" : pick(PROPERTY_NAMES);
+            case 3 -> depth > 0 ? "(" + randomOrExpression(depth - 1) + ")" : pick(PROPERTY_NAMES);
             case 4 -> randomStringLiteral();
             case 5 -> pick(List.of("5", "7", "0", "99999999999", "12L", "7.5", "1e3", ".5"));
             case 6 -> pick(List.of("TRUE", "false", "NULL"));
@@ -244,7 +245,7 @@ class SqlOracleTest {
         };
     }
 
-    private String optionalNot() {
+    private String optionalNotKeyword() {
         return random.nextInt(3) == 0 ? " not" : "";
     }
 

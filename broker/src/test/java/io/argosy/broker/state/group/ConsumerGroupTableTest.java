@@ -135,7 +135,7 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void millionsOfAcksAfterAGapStayInTheStoreUntilTheGapIsAcknowledged() {
+    void millionsOfOutOfOrderAcksAreStoredUntilTheMissingAckArrives() {
         MapStore store = new MapStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
@@ -164,7 +164,7 @@ class ConsumerGroupTableTest {
 
     /** A delivered message is unread until it is acknowledged, whether or not its lease has expired. */
     @Test
-    void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
+    void trimmedUnackedMessagesAreCountedAsDeletedUnread() {
         MapStore store = new MapStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(20, 20));
         Leased expired = new Leased(0, 4, new Lease(1, 1999, 6, "me", 0, false));

@@ -45,7 +45,7 @@ class ConsumerMetadataTableTest {
     }
 
     @Test
-    void anotherOwnerReplacesOrDeletesARecord() {
+    void recordCanBeReplacedOrDeletedByAnotherUser() {
         apply(List.of(new Change("alice", digest(1), 5), new Change("alice", digest(2), 6)));
         apply(List.of(new Change("bob", digest(1), 7), new Change("bob", digest(2), 7)));
         apply(List.of(new Change("", digest(2), 0)));

@@ -52,7 +52,7 @@ final class DeleteConsumerGroupTest {
         assertThat(leader.groupTable.groups()).isEmpty();
         assertThat(rowCount(Family.PROGRESS) + rowCount(Family.GROUPS)).isZero();
         store.flush();
-        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
         consumeAsGroup(restarted, "readers");
         assertThat(restarted.groupTable.group("readers").orElseThrow().groupId())
                 .isEqualTo(2);
@@ -102,7 +102,7 @@ final class DeleteConsumerGroupTest {
         leader.commit(new StoreConsumerFilters(8, "readers", 1, List.of(new RetainedFilter(false, "paid", 9))));
         store.flush();
 
-        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
 
         assertThat(restarted.groupTable.groups()).containsExactly("readers");
         assertThat(restarted.groupTable.retainedFilters("readers", 1))

@@ -85,10 +85,10 @@ class DeletionCountsTest {
     private void assertCounts(long ofTopic, String group, Long... ofQueues) {
         InMemoryStateStore other = new InMemoryStateStore();
         ReplicatedState follower = ReplicatedState.of(other);
-        other.full(true);
+        other.setDiskFull(true);
         assertThatThrownBy(() -> follower.machine().apply(leader.raft.entries()))
                 .isInstanceOf(NoSpaceException.class);
-        other.full(false);
+        other.setDiskFull(false);
         follower.machine().apply(leader.raft.entries());
 
         assertThat(List.of(leader.state, ReplicatedState.of(store), follower)).allSatisfy(state -> {
@@ -110,7 +110,7 @@ class DeletionCountsTest {
         return keys;
     }
 
-    static List<ProgressChange> offsetChanges() {
+    static List<ProgressChange> changesThatSkipMessages() {
         // A filter skips messages by acknowledging them without a delivery.
         return List.of(
                 new Advanced(10),
@@ -122,7 +122,7 @@ class DeletionCountsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("offsetChanges")
+    @MethodSource("changesThatSkipMessages")
     void deletedUnreadCountSurvivesConsumerOffsetChanges(ProgressChange move) {
         createTopic("orders", 1);
         publish(0, 10);
@@ -151,7 +151,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void queueWithoutProgressCountsAsUnreadSinceTheGroupSubscribed() {
+    void neverConsumedQueueCountsOnlyDeletionsAfterTheGroupSubscribed() {
         createTopic("orders", 2);
         publishAndTrim(1, 4);
         updateProgress("billing", 0, new PullCommitted(0));
@@ -166,7 +166,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void deletionsAreCountedOnTheTopicWhileItsLastGroupIsDeleted() {
+    void deletedMessagesAreCountedPerTopicWhileNoConsumerGroupExists() {
         createTopic("orders", 1);
         updateProgress("billing", 0, new Opened(0));
         publishAndTrim(0, 1);
@@ -182,12 +182,12 @@ class DeletionCountsTest {
     }
 
     @Test
-    void deadLettersReadByAMonitoringGroupSurviveTrimsAndTheirDeletionIsCounted() {
+    void deadLettersConsumedByAMonitoringGroupStillCountAsUnread() {
         createTopic("%DLQ%billing", 1);
         publish(0, 5);
         updateProgress("alerts", 0, new Opened(0), new Acked(0, 5));
 
-        TrimFixture.saveAndTrimAll(leader);
+        TrimFixture.saveMessagesAndTrimWholeLog(leader);
         assertThat(leader.messages(TOPIC, 0)).hasSize(5);
         assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(TOPIC)).isZero();
 

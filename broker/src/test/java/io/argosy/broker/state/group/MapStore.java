@@ -15,23 +15,23 @@ import java.util.function.BiPredicate;
 /** A store in ordered maps, where every write is durable. */
 public final class MapStore implements StateStore {
 
-    private final Map<Family, NavigableMap<byte[], byte[]>> families = new EnumMap<>(Family.class);
+    private final Map<Family, NavigableMap<byte[], byte[]>> columnFamilies = new EnumMap<>(Family.class);
     private long appliedIndex;
 
     public MapStore() {
         for (Family family : Family.values()) {
-            families.put(family, new ConcurrentSkipListMap<>(Arrays::compareUnsigned));
+            columnFamilies.put(family, new ConcurrentSkipListMap<>(Arrays::compareUnsigned));
         }
     }
 
     NavigableMap<byte[], byte[]> rowsOf(Family family) {
-        return java.util.Objects.requireNonNull(families.get(family));
+        return java.util.Objects.requireNonNull(columnFamilies.get(family));
     }
 
     /** Everything in it as text, for comparison. */
     String dump() {
         StringBuilder text = new StringBuilder();
-        families.forEach((family, map) -> map.forEach((key, value) -> text.append(family)
+        columnFamilies.forEach((family, map) -> map.forEach((key, value) -> text.append(family)
                 .append(Arrays.toString(key))
                 .append('=')
                 .append(Arrays.toString(value))

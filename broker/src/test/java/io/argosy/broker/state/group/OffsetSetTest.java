@@ -53,7 +53,8 @@ class OffsetSetTest {
             assertThat(set.nextMissing(from)).isEqualTo(expected.nextClearBit(from));
         }
         OffsetSet copy = new OffsetSet();
-        set.chunkNumbers().forEach(number -> set.chunk(number).ifPresent(words -> copy.restoreChunk(number, words)));
+        set.bitmapChunkNumbers()
+                .forEach(number -> set.bitmapChunk(number).ifPresent(words -> copy.restoreBitmapChunk(number, words)));
         assertThat(copy.size()).isEqualTo(set.size());
         assertThat(copy.count(0, Long.MAX_VALUE)).isEqualTo(set.size());
     }

@@ -18,7 +18,7 @@ class QueueProgressTest {
     @Test
     void inOrderAcksAdvanceTheBaseOffsetWithoutPerMessageState() {
         QueueProgress progress = new QueueProgress();
-        progress.open(0);
+        progress.initStartOffset(0);
 
         for (long offset = 0; offset < 10_000; offset++) {
             progress.lease(offset, offset + 1, LEASE);
@@ -28,13 +28,13 @@ class QueueProgressTest {
         assertThat(progress.baseOffset()).isEqualTo(10_000);
         assertThat(progress.nextOffset()).isEqualTo(10_000);
         assertThat(progress.leases()).isEmpty();
-        assertThat(progress.acked().chunkNumbers()).hasSizeLessThanOrEqualTo(1);
+        assertThat(progress.acked().bitmapChunkNumbers()).hasSizeLessThanOrEqualTo(1);
     }
 
     @Test
     void missingAckStopsTheBaseOffsetFromAdvancing() {
         QueueProgress progress = new QueueProgress();
-        progress.open(0);
+        progress.initStartOffset(0);
         progress.lease(0, 100, LEASE);
 
         progress.ack(1, 100);
@@ -48,8 +48,8 @@ class QueueProgressTest {
     void openingTwiceKeepsTheFirstStartOffset() {
         QueueProgress progress = new QueueProgress();
 
-        progress.open(40);
-        progress.open(90);
+        progress.initStartOffset(40);
+        progress.initStartOffset(90);
 
         assertThat(progress.baseOffset()).isEqualTo(40);
     }
@@ -57,7 +57,7 @@ class QueueProgressTest {
     @Test
     void acknowledgedMessageIsNeverLeasedAgain() {
         QueueProgress progress = new QueueProgress();
-        progress.open(0);
+        progress.initStartOffset(0);
         progress.ack(5, 6);
 
         progress.lease(4, 7, LEASE);

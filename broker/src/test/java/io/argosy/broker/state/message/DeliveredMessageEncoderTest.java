@@ -48,7 +48,7 @@ class DeliveredMessageEncoderTest {
 
             ByteString delivered = encoder.encodeMessage(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
-            assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, metadata));
+            assertThat(Message.parseFrom(delivered)).isEqualTo(expectedMessage(stored, metadata));
             assertThat(countOfSystemProperties(delivered)).isEqualTo(1);
         }
     }
@@ -73,7 +73,7 @@ class DeliveredMessageEncoderTest {
 
         ByteString delivered = encoder.encodeMessage(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
-        assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, metadata));
+        assertThat(Message.parseFrom(delivered)).isEqualTo(expectedMessage(stored, metadata));
     }
 
     private static int countOfSystemProperties(ByteString message) throws IOException {
@@ -86,7 +86,7 @@ class DeliveredMessageEncoderTest {
         return count;
     }
 
-    private static Message expected(Message stored, DeliveryMetadata metadata) throws NoSuchAlgorithmException {
+    private static Message expectedMessage(Message stored, DeliveryMetadata metadata) throws NoSuchAlgorithmException {
         SystemProperties.Builder system = stored.getSystemProperties().toBuilder();
         Timestamp time = Timestamp.newBuilder()
                 .setSeconds(metadata.storeTimestampMillis() / 1000)

@@ -106,7 +106,8 @@ class MessageScanFuzzTest {
                 keys.add(ByteString.copyFrom(in.slice(position, length)).toStringUtf8()));
         assertThat(keys).isEqualTo(system.getKeysList());
         if (scan.systemPropertiesPosition() != ProtoMessageValidator.ABSENT) {
-            long id = SystemPropertyReader.messageIdOf(scan.bytes(), scan.messagePosition(), scan.messageLength());
+            long id = SystemPropertyReader.packedMessageIdRangeOf(
+                    scan.bytes(), scan.messagePosition(), scan.messageLength());
             int idLength = id == ProtoMessageValidator.ABSENT ? 0 : (int) id;
             assertThat(idLength).isEqualTo(scan.messageIdLength());
             if (idLength > 0) {

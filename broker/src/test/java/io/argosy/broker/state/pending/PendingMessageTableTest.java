@@ -152,8 +152,8 @@ class PendingMessageTableTest {
 
     @Test
     void messagesWithDistantDueTimesUseSeparateRows() {
-        long near = storePending("a", NOW + 1, NOW + PendingEntryRow.DUE_SPAN_MILLIS);
-        long far = storePending("b", NOW + 1, NOW + 1 + PendingEntryRow.DUE_SPAN_MILLIS);
+        long near = storePending("a", NOW + 1, NOW + PendingEntryRow.DUE_TIME_SPREAD_LIMIT_MILLIS);
+        long far = storePending("b", NOW + 1, NOW + 1 + PendingEntryRow.DUE_TIME_SPREAD_LIMIT_MILLIS);
         long mixed = storePending("c", NOW + 1, HALF_MESSAGE_DUE_MILLIS);
 
         assertThat(List.of(near, far, mixed))
@@ -230,7 +230,7 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void transactionOutcomesOfOneLogEntryExpireTogetherWithTheNewest() {
+    void transactionOutcomesOfABatchAreKeptUntilTheNewestOutcomeExpires() {
         long ticket = storePending("a", HALF_MESSAGE_DUE_MILLIS, HALF_MESSAGE_DUE_MILLIS);
         long dayLater = NOW + PendingMessage.CANCELLED_OUTCOME_RETENTION_MILLIS;
         releasePending(leader, NOW, loadPending(leader, ticket));
@@ -250,7 +250,7 @@ class PendingMessageTableTest {
         CompactBatch batch =
                 CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, 0, 0, 0), NOW, 1));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "bills", batch)), 0);
-        leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.DELETION.toMillis()));
+        leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.UNDELETE_PERIOD.toMillis()));
 
         leader.commit(new ReleasePendingBatch(NOW, first, batch));
 

@@ -36,7 +36,7 @@ class DeduplicationWindowTest {
             }
         }
 
-        void finishEntry(long time, int count, long[] ids) {
+        void addEntryAndEvict(long time, int count, long[] ids) {
             entries.add(new WindowEntry(time, count, ids));
             messageCount += count;
             while (messageCount > idsMax) {
@@ -74,8 +74,8 @@ class DeduplicationWindowTest {
                 boolean known = recent.find(id, id % 64);
                 assertThat(known).isEqualTo(model.offsets.containsKey(id));
                 if (known) {
-                    assertThat(recent.foundOffset()).isEqualTo(model.offsets.get(id));
-                    assertThat(recent.foundQueueId()).isEqualTo((int) (id % 7));
+                    assertThat(recent.lastMatchOffset()).isEqualTo(model.offsets.get(id));
+                    assertThat(recent.lastMatchQueueId()).isEqualTo((int) (id % 7));
                 } else {
                     recent.add(id, id % 64, (int) (id % 7), step);
                     model.offsets.put(id, (long) step);
@@ -83,7 +83,7 @@ class DeduplicationWindowTest {
                 }
             }
             recent.finishLogEntry(now, count, addedCount);
-            model.finishEntry(now, count, Arrays.copyOf(added, addedCount));
+            model.addEntryAndEvict(now, count, Arrays.copyOf(added, addedCount));
             assertThat(recent.size()).isEqualTo(model.offsets.size());
         }
     }

@@ -41,7 +41,7 @@ class ProducerSequenceStoreTest {
     private static List<String> trackedBatches(ProducerSequenceStore rows) {
         ProducerSequenceTable all = rows.sequences();
         return Arrays.stream(all.rowsOf(1))
-                .mapToObj(row -> all.producer(row) + "/" + all.queueId(row) + " " + all.sequence(row) + " "
+                .mapToObj(row -> all.producerId(row) + "/" + all.queueId(row) + " " + all.sequence(row) + " "
                         + all.messageIdCounter(row) + " " + all.baseOffset(row) + " " + all.entryRowLogIndex(row))
                 .toList();
     }

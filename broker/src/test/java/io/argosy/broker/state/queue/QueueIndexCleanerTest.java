@@ -62,11 +62,11 @@ class QueueIndexCleanerTest {
     }
 
     @Test
-    void largeBatchCleansMoreQueues() {
+    void largerApplyBatchCleansMoreQueues() {
         IntStream.range(0, 100).forEach(queueId -> fillQueue(1, queueId, 2));
         trimIndex = 1;
 
-        cleaner.schedulePass();
+        cleaner.scheduleCleanup();
         runCleaner(1, 3_200);
 
         assertThat(remainingOffsets().values()).containsOnly(List.of(1L));
@@ -81,7 +81,7 @@ class QueueIndexCleanerTest {
         fillQueue(3, 0, 12);
         trimIndex = 10;
 
-        cleaner.schedulePass();
+        cleaner.scheduleCleanup();
         runCleaner(1);
 
         assertThat(remainingOffsets())
@@ -99,7 +99,7 @@ class QueueIndexCleanerTest {
         fillQueue(1, 1, 3);
         trimIndex = 4990;
 
-        cleaner.schedulePass();
+        cleaner.scheduleCleanup();
         runCleaner(1);
         assertThat(remainingOffsets().get("1/0")).hasSizeBetween(3000, 4500);
         runCleaner(9);
@@ -116,7 +116,7 @@ class QueueIndexCleanerTest {
         }
 
         for (trimIndex = 1; trimIndex <= 30; trimIndex++) {
-            cleaner.schedulePass();
+            cleaner.scheduleCleanup();
             runCleaner(1);
         }
         assertThat(remainingOffsets().get("1/99")).hasSizeLessThan(30);

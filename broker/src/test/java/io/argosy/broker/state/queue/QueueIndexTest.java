@@ -66,7 +66,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void minimumOffsetLookupAvoidsBackwardSeeksAndUntrimmedQueues() {
+    void minimumOffsetLookupAvoidsUnnecessaryIndexScans() {
         AtomicInteger backwardSeeks = new AtomicInteger();
         LeaderFixture counted =
                 new LeaderFixture(countingProxy(StateStore.class, store, "scanBackwards", backwardSeeks));
@@ -296,7 +296,7 @@ class QueueIndexTest {
         leader.commit(new TrimLog(20, 1));
         store.flush();
 
-        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
 
         assertThat(restarted.queues.minOffset(TOPIC, 0)).isEqualTo(6);
         assertThat(restarted.queues.maxOffset(TOPIC, 0)).isEqualTo(6);
@@ -315,13 +315,13 @@ class QueueIndexTest {
         leader.commit(new TrimLog(40, second));
         assertThat(leader.queues.minOffset(TOPIC, 0)).isEqualTo(6);
 
-        LeaderFixture inOneRun = new LeaderFixture(store.crash(), leader.raft.entries());
+        LeaderFixture inOneRun = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
 
         assertThat(inOneRun.queues.minOffset(TOPIC, 0)).isEqualTo(6);
     }
 
     @Test
-    void keysOfTrimmedMessagesAreRemovedButForTheLast() {
+    void trimRemovesAllIndexKeysExceptTheLast() {
         createTopic(Duration.ofHours(1));
         for (int i = 0; i < 50; i++) {
             publish(i % 2, 10, 1);

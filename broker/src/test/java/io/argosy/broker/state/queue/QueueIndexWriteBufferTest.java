@@ -76,13 +76,13 @@ class QueueIndexWriteBufferTest {
         log.add(LogEntry.of(log.size() + 1, 1, EntryType.COMMAND, payload));
     }
 
-    private List<Position> expected(int topicId, int queueId) {
+    private List<Position> expectedPositions(int topicId, int queueId) {
         return expectedPositionsByQueue.computeIfAbsent(List.of(topicId, queueId), first -> new ArrayList<>());
     }
 
     private CompactBatch batch(int topicId, int queueId, int firstOrdinal, int count) {
         for (int i = 0; i < count; i++) {
-            expected(topicId, queueId).add(new Position(log.size() + 1, firstOrdinal + i));
+            expectedPositions(topicId, queueId).add(new Position(log.size() + 1, firstOrdinal + i));
         }
         byte[] batch = count == 1
                 ? CompactBatches.taggedBatch(0, queueId, 1, "tag", "property")
@@ -112,7 +112,7 @@ class QueueIndexWriteBufferTest {
 
     private void assertReadable(Replica replica, Random random, int topicId, long trimIndex) {
         int queueId = random.nextInt(QUEUES);
-        List<Position> all = expected(topicId, queueId);
+        List<Position> all = expectedPositions(topicId, queueId);
         int min = (int) all.stream().filter(at -> at.logIndex <= trimIndex).count();
         assertThat(replica.queues.minOffset(topicId, queueId)).isEqualTo(min);
         assertThat(replica.queues.maxOffset(topicId, queueId)).isEqualTo(all.size());
@@ -183,16 +183,16 @@ class QueueIndexWriteBufferTest {
     }
 
     @Test
-    void restartDoesNotChangeWhichJournalRowsOfOneEntryAreEvicted() {
+    void journalEvictionIsDeterministicAcrossARestart() {
         for (int journalBytes = 150; journalBytes < 250; journalBytes += 10) {
             QueueIndexWriteBuffer.Limits limits = new QueueIndexWriteBuffer.Limits(100, journalBytes, 12);
-            assertThat(journalsAfterClosingTwoQueues(limits, true))
-                    .isEqualTo(journalsAfterClosingTwoQueues(limits, false));
+            assertThat(storedRowsAfterClosingTwoQueues(limits, true))
+                    .isEqualTo(storedRowsAfterClosingTwoQueues(limits, false));
         }
     }
 
     /** One entry closes queue 5 and then queue 2. Returns the stored rows after each of the entries that follow. */
-    private static List<List<String>> journalsAfterClosingTwoQueues(
+    private static List<List<String>> storedRowsAfterClosingTwoQueues(
             QueueIndexWriteBuffer.Limits limits, boolean restarts) {
         StateStore store = new InMemoryStateStore();
         StoreWriteBuffer writes = new StoreWriteBuffer(Family.QUEUE_INDEX);

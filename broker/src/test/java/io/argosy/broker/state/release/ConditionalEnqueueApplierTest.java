@@ -114,7 +114,7 @@ class ConditionalEnqueueApplierTest {
         QueueProgress progress = leader.groupTable.copyProgress(QUEUE).orElseThrow();
         assertThat(progress.isAcked(1)).isTrue();
         assertThat(progress.isAcked(0)).isFalse();
-        assertThat(new LeaderFixture(store.crash(), leader.raft.entries()).groupTable.copyProgress(QUEUE))
+        assertThat(new LeaderFixture(store.crashAndReopen(), leader.raft.entries()).groupTable.copyProgress(QUEUE))
                 .contains(progress);
     }
 

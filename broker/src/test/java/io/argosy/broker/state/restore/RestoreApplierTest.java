@@ -77,7 +77,7 @@ class RestoreApplierTest {
         restore(2 * DAY, 1000);
 
         var progress = state.consumerGroups().copyProgress(queue).orElseThrow();
-        assertThat(progress.lease(0)).contains(new Lease(1, 2 * DAY, inFlight.nonce(), "", 0, false));
+        assertThat(progress.lease(0)).contains(new Lease(1, 2 * DAY, inFlight.receiptNonce(), "", 0, false));
         assertThat(progress.lease(1)).contains(awaitsRetry);
         assertThat(state.consumerGroups().minValidHandleNonce("billing")).isEqualTo(term << 32);
     }
@@ -127,19 +127,19 @@ class RestoreApplierTest {
     }
 
     @Test
-    void pendingMessageTicketsIssuedAfterTheRestorePointMatchNoMessage() {
+    void pendingMessageIdsIssuedAfterTheRestorePointAreInvalid() {
         long beforeFirst = PendingMessage.ticket(logIndex, 5);
         long lostInFirst = PendingMessage.ticket(logIndex + 2, 0);
         restore(2 * DAY, 1000);
         publish(2 * DAY);
         long between = PendingMessage.ticket(logIndex, 0);
-        long betweenAtClient = state.pending().tickets().toClientTicket(between);
+        long betweenAtClient = state.pending().ticketNumbering().toClientTicket(between);
         long afterSecond = PendingMessage.ticket(logIndex + 2, 7);
-        long lostInSecond = state.pending().tickets().toClientTicket(afterSecond);
+        long lostInSecond = state.pending().ticketNumbering().toClientTicket(afterSecond);
 
         restore(3 * DAY, 500);
 
-        TicketNumbering tickets = state.pending().tickets();
+        TicketNumbering tickets = state.pending().ticketNumbering();
         assertThat(between).as("the log index is reused").isEqualTo(lostInFirst);
         assertThat(tickets.fromClientTicket(lostInFirst)).isEmpty();
         assertThat(tickets.fromClientTicket(lostInSecond)).isEmpty();

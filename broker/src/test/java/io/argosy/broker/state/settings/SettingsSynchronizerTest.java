@@ -69,7 +69,7 @@ class SettingsSynchronizerTest {
             apply(new ConfigureTopic(
                     NOW,
                     "t",
-                    change.withReserve(Optional.of(TopicReserve.unchecked(bytes)))
+                    change.withReserve(Optional.of(TopicReserve.withoutLimits(bytes)))
                             .withChangeTime(changedMillis)));
         }
 
@@ -115,7 +115,7 @@ class SettingsSynchronizerTest {
     }
 
     @Test
-    void olderBrokerGroupClearsNoReservedSpaceAndSyncsItAfterUpgrade() {
+    void reservedSpaceSettingSurvivesSyncWithAnOlderVersionBrokerGroup() {
         otherGroup.supportsReservedSpace = false;
         firstGroup.setReservedBytes(500, 2000);
         syncBothWays();
@@ -156,8 +156,8 @@ class SettingsSynchronizerTest {
 
         syncBothWays();
 
-        assertThat(firstGroup.topic().sharedSettings())
-                .isEqualTo(otherGroup.topic().sharedSettings());
+        assertThat(firstGroup.topic().clusterWideSettings())
+                .isEqualTo(otherGroup.topic().clusterWideSettings());
         assertThat(firstGroup.topic().retention()).hasHours(1);
         assertThat(otherGroup.consumerGroupSettings()).isEqualTo(firstGroup.consumerGroupSettings());
         assertThat(otherGroup.consumerGroupSettings().filterRetention()).isEmpty();
@@ -173,7 +173,7 @@ class SettingsSynchronizerTest {
                 NOW,
                 "g",
                 ConsumerGroupSettings.NONE
-                        .ifAllFail(Optional.of(AllFailPolicy.GO_ON))
+                        .withAllFailPolicy(Optional.of(AllFailPolicy.GO_ON))
                         .withChangeTime(10)));
         syncBothWays();
         assertThat(otherGroup.consumerGroupSettings().waitsIfAllMessagesFail()).isFalse();
@@ -181,7 +181,7 @@ class SettingsSynchronizerTest {
         otherGroup.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
-                ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what)).withChangeTime(20)));
+                ConsumerGroupSettings.NONE.withAllFailPolicy(Optional.of(what)).withChangeTime(20)));
         syncBothWays();
 
         assertThat(firstGroup.consumerGroupSettings().waitsIfAllMessagesFail()).isEqualTo(what != AllFailPolicy.GO_ON);
@@ -193,21 +193,21 @@ class SettingsSynchronizerTest {
     void creationSettingsOfATopicOverrideDefaultsButNotLaterChanges() {
         Duration hour = Duration.ofHours(1);
         long revision = firstGroup.settings.revision();
-        firstGroup.apply(
-                new CreateTopic(NOW, "u", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.CREATION));
+        firstGroup.apply(new CreateTopic(
+                NOW, "u", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.INITIAL_CHANGE_MILLIS));
         assertThat(firstGroup.settings.revision()).isNotEqualTo(revision);
         otherGroup.apply(new CreateTopic(NOW, "u", 2, Duration.ofDays(3)));
 
         syncBothWays();
-        assertThat(otherGroup.state.topics().topic("u").map(TopicView::sharedSettings))
-                .isEqualTo(firstGroup.state.topics().topic("u").map(TopicView::sharedSettings));
+        assertThat(otherGroup.state.topics().topic("u").map(TopicView::clusterWideSettings))
+                .isEqualTo(firstGroup.state.topics().topic("u").map(TopicView::clusterWideSettings));
         assertThat(otherGroup.state.topics().topic("u").orElseThrow().retention())
                 .isEqualTo(hour);
 
         firstGroup.setRetention(9, 10);
         otherGroup.apply(new DeleteTopic(NOW, "t"));
-        otherGroup.apply(
-                new CreateTopic(NOW, "t", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.CREATION));
+        otherGroup.apply(new CreateTopic(
+                NOW, "t", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.INITIAL_CHANGE_MILLIS));
 
         syncBothWays();
         assertThat(List.of(firstGroup.topic().retention(), otherGroup.topic().retention()))
@@ -224,7 +224,7 @@ class SettingsSynchronizerTest {
         syncBothWays();
 
         assertThat(otherGroup.topic().retention()).hasHours(9);
-        assertThat(firstGroup.consumerGroupSettings().attempts()).contains(4);
+        assertThat(firstGroup.consumerGroupSettings().deliveryAttempts()).contains(4);
     }
 
     @Test
@@ -238,7 +238,7 @@ class SettingsSynchronizerTest {
         syncBothWays();
 
         assertThat(firstGroup.topic().retention()).hasHours(1);
-        assertThat(firstGroup.consumerGroupSettings().attempts()).contains(2);
+        assertThat(firstGroup.consumerGroupSettings().deliveryAttempts()).contains(2);
     }
 
     @Test
@@ -252,7 +252,7 @@ class SettingsSynchronizerTest {
         late.forEach(otherGroup::apply);
 
         assertThat(otherGroup.topic().retention()).hasHours(1);
-        assertThat(otherGroup.consumerGroupSettings().attempts()).contains(2);
+        assertThat(otherGroup.consumerGroupSettings().deliveryAttempts()).contains(2);
     }
 
     @Test
@@ -291,8 +291,8 @@ class SettingsSynchronizerTest {
                         + firstGroup.consumerGroupSettings().changedMillis())
                 .isZero();
         assertThat(otherGroup.topic().retention()).hasDays(3);
-        assertThat(firstGroup.consumerGroupSettings().attempts()).contains(3);
-        assertThat(otherGroup.state.consumerGroups().settings("only-here").attempts())
+        assertThat(firstGroup.consumerGroupSettings().deliveryAttempts()).contains(3);
+        assertThat(otherGroup.state.consumerGroups().settings("only-here").deliveryAttempts())
                 .contains(5);
     }
 

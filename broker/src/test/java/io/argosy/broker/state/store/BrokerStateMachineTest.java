@@ -96,18 +96,18 @@ class BrokerStateMachineTest {
         Replica cramped = Replica.create(store);
         for (int from = 0; from < log.size(); ) {
             List<LogEntry> run = log.subList(from, Math.min(log.size(), from + 1 + random.nextInt(20)));
-            store.full(random.nextInt(3) == 0);
+            store.setDiskFull(random.nextInt(3) == 0);
             for (boolean applied = false; !applied; ) {
                 try {
                     cramped.machine.apply(run);
                     applied = true;
                 } catch (StateMachine.NoSpaceException e) {
                     cramped.machine.flush();
-                    assertThat(cramped.machine.hasSpace()).isFalse();
-                    store.full(random.nextBoolean());
+                    assertThat(cramped.machine.hasFreeDiskSpace()).isFalse();
+                    store.setDiskFull(random.nextBoolean());
                 }
             }
-            assertThat(cramped.machine.hasSpace()).isTrue();
+            assertThat(cramped.machine.hasFreeDiskSpace()).isTrue();
             from += run.size();
         }
 
@@ -135,7 +135,7 @@ class BrokerStateMachineTest {
                 killed.machine.flush();
             }
             if (random.nextInt(8) == 0) {
-                store = store.crash();
+                store = store.crashAndReopen();
                 killed = Replica.create(store);
                 applied = (int) killed.machine.durableAppliedIndex();
             }

@@ -21,19 +21,19 @@ import java.util.function.BiPredicate;
 
 /**
  * Ordered maps in memory, for the simulator and for tests. What was written after the last {@link #flush} is lost by
- * {@link #crash}.
+ * {@link #crashAndReopen}.
  */
 public final class InMemoryStateStore implements StateStore {
 
     private static final String SNAPSHOT_FILE = "state";
 
-    private final Map<Family, NavigableMap<byte[], byte[]>> families = new EnumMap<>(Family.class);
+    private final Map<Family, NavigableMap<byte[], byte[]>> columnFamilies = new EnumMap<>(Family.class);
 
     /** Readers must see whole batches, and a batch is many changes: a lock, because a queue would make reads wait. */
     private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
     // Since the last flush, in order: what a crash undoes by not being in `durable`.
-    private final Map<Family, NavigableMap<byte[], byte[]>> flushedFamilies = new EnumMap<>(Family.class);
+    private final Map<Family, NavigableMap<byte[], byte[]>> flushedColumnFamilies = new EnumMap<>(Family.class);
     private final List<Change> unflushedChanges = new ArrayList<>();
     private final LongAdder visitedRows = new LongAdder();
     private final Disk disk;
@@ -66,8 +66,8 @@ public final class InMemoryStateStore implements StateStore {
     public InMemoryStateStore(Disk disk) {
         this.disk = disk;
         for (Family family : Family.values()) {
-            families.put(family, new TreeMap<>(Arrays::compareUnsigned));
-            flushedFamilies.put(family, new TreeMap<>(Arrays::compareUnsigned));
+            columnFamilies.put(family, new TreeMap<>(Arrays::compareUnsigned));
+            flushedColumnFamilies.put(family, new TreeMap<>(Arrays::compareUnsigned));
         }
     }
 
@@ -75,7 +75,7 @@ public final class InMemoryStateStore implements StateStore {
     public Optional<byte[]> get(Family family, byte[] key) {
         lock.readLock().lock();
         try {
-            return Optional.ofNullable(rowsOf(families, family).get(key)).map(byte[]::clone);
+            return Optional.ofNullable(rowsOf(columnFamilies, family).get(key)).map(byte[]::clone);
         } finally {
             lock.readLock().unlock();
         }
@@ -105,7 +105,7 @@ public final class InMemoryStateStore implements StateStore {
         }
         lock.readLock().lock();
         try {
-            NavigableMap<byte[], byte[]> range = rowsOf(families, family).subMap(from, true, to, false);
+            NavigableMap<byte[], byte[]> range = rowsOf(columnFamilies, family).subMap(from, true, to, false);
             for (Map.Entry<byte[], byte[]> entry : (backwards ? range.descendingMap() : range).entrySet()) {
                 if (!visitor.test(entry.getKey().clone(), entry.getValue().clone())) {
                     return;
@@ -125,7 +125,7 @@ public final class InMemoryStateStore implements StateStore {
     }
 
     /** From now on it is as on a disk that is full, or that has room again. */
-    public void full(boolean isFull) {
+    public void setDiskFull(boolean isFull) {
         diskFull = isFull;
     }
 
@@ -149,7 +149,7 @@ public final class InMemoryStateStore implements StateStore {
             if (appliedIndex < this.appliedIndex) {
                 throw new IllegalArgumentException("applied index " + appliedIndex + " after " + this.appliedIndex);
             }
-            changes.forEach(change -> change.applyTo(families));
+            changes.forEach(change -> change.applyTo(columnFamilies));
             unflushedChanges.addAll(changes);
             this.appliedIndex = appliedIndex;
         } finally {
@@ -162,7 +162,7 @@ public final class InMemoryStateStore implements StateStore {
         requireSpace();
         lock.writeLock().lock();
         try {
-            unflushedChanges.forEach(change -> change.applyTo(flushedFamilies));
+            unflushedChanges.forEach(change -> change.applyTo(flushedColumnFamilies));
             unflushedChanges.clear();
             durableAppliedIndex = appliedIndex;
         } finally {
@@ -171,13 +171,13 @@ public final class InMemoryStateStore implements StateStore {
     }
 
     /** The store as it is found after the process died now. */
-    public InMemoryStateStore crash() {
+    public InMemoryStateStore crashAndReopen() {
         InMemoryStateStore found = new InMemoryStateStore(disk);
         lock.readLock().lock();
         try {
             for (Family family : Family.values()) {
-                rowsOf(found.families, family).putAll(rowsOf(flushedFamilies, family));
-                rowsOf(found.flushedFamilies, family).putAll(rowsOf(flushedFamilies, family));
+                rowsOf(found.columnFamilies, family).putAll(rowsOf(flushedColumnFamilies, family));
+                rowsOf(found.flushedColumnFamilies, family).putAll(rowsOf(flushedColumnFamilies, family));
             }
             found.appliedIndex = durableAppliedIndex;
             found.durableAppliedIndex = durableAppliedIndex;
@@ -213,7 +213,7 @@ public final class InMemoryStateStore implements StateStore {
         lock.readLock().lock();
         try (Disk.DiskFile file = createSnapshotFile(directory)) {
             int bytes = 8;
-            for (NavigableMap<byte[], byte[]> map : families.values()) {
+            for (NavigableMap<byte[], byte[]> map : columnFamilies.values()) {
                 bytes += 4;
                 for (Map.Entry<byte[], byte[]> entry : map.entrySet()) {
                     bytes += 8 + entry.getKey().length + entry.getValue().length;
@@ -221,8 +221,8 @@ public final class InMemoryStateStore implements StateStore {
             }
             ByteBuffer out = ByteBuffer.allocate(bytes).putLong(appliedIndex);
             for (Family family : Family.values()) {
-                out.putInt(rowsOf(families, family).size());
-                rowsOf(families, family)
+                out.putInt(rowsOf(columnFamilies, family).size());
+                rowsOf(columnFamilies, family)
                         .forEach((key, value) -> out.putInt(key.length)
                                 .put(key)
                                 .putInt(value.length)
@@ -256,16 +256,16 @@ public final class InMemoryStateStore implements StateStore {
             appliedIndex = in.getLong();
             durableAppliedIndex = appliedIndex;
             unflushedChanges.clear();
-            families.values().forEach(Map::clear);
-            flushedFamilies.values().forEach(Map::clear);
+            columnFamilies.values().forEach(Map::clear);
+            flushedColumnFamilies.values().forEach(Map::clear);
             for (Family family : Family.values()) {
                 for (int left = in.getInt(); left > 0; left--) {
                     byte[] key = new byte[in.getInt()];
                     in.get(key);
                     byte[] value = new byte[in.getInt()];
                     in.get(value);
-                    rowsOf(families, family).put(key, value);
-                    rowsOf(flushedFamilies, family).put(key, value);
+                    rowsOf(columnFamilies, family).put(key, value);
+                    rowsOf(flushedColumnFamilies, family).put(key, value);
                 }
             }
         } finally {

@@ -140,10 +140,10 @@ class RocksRestoreCrashTest {
 
     private static List<CheckedFile> scrubAllFiles(RocksStateStore store) {
         List<CheckedFile> result = new ArrayList<>();
-        Optional<CheckedFile> next = store.checkFileAfter("");
+        Optional<CheckedFile> next = store.verifyNextFileChecksums("");
         while (next.isPresent()) {
             result.add(next.get());
-            next = store.checkFileAfter(next.get().name());
+            next = store.verifyNextFileChecksums(next.get().name());
         }
         return result;
     }

@@ -42,8 +42,7 @@ class SmallDiskTest {
     }
 
     @Test
-    void fullDiskStopsOnlyWritesWhichResumeAutomatically(@TempDir Path directory, @TempDir Path elsewhere)
-            throws Exception {
+    void fullDiskBlocksOnlyWritesUntilSpaceIsFreed(@TempDir Path directory, @TempDir Path elsewhere) throws Exception {
         assumeTrue(mayMount(directory), "needs Linux with user namespaces, to mount a tmpfs");
 
         Process process = startInMountNamespace(

@@ -165,7 +165,7 @@ final class StateCorruptionPolicyTest {
         try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
             corruptSstFiles(state);
 
-            assertThat(store.checkFileAfter(""))
+            assertThat(store.verifyNextFileChecksums(""))
                     .get()
                     .satisfies(file -> assertThat(file.problem()).isPresent());
             assertThat(reportedErrors).hasSize(1);

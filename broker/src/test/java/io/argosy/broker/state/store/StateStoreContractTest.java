@@ -193,7 +193,7 @@ class StateStoreContractTest {
 
         @Override
         StateStore reopenAfterKill(StateStore store) {
-            return ((InMemoryStateStore) store).crash();
+            return ((InMemoryStateStore) store).crashAndReopen();
         }
     }
 

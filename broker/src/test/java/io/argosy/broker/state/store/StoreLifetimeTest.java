@@ -179,7 +179,7 @@ final class StoreLifetimeTest {
                 store::durableBytes,
                 store::rateLimitBytesPerSecond,
                 store::flush,
-                () -> store.checkFileAfter(""),
+                () -> store.verifyNextFileChecksums(""),
                 () -> store.snapshot(directory.resolve("copy-" + copies.incrementAndGet())));
     }
 

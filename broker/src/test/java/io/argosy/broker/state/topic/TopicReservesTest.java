@@ -48,7 +48,7 @@ class TopicReservesTest {
                 NOW, name, retentionSettings(Optional.empty(), Optional.empty()).withReserve(Optional.of(reserve))));
     }
 
-    private static TopicReserve pooledReserve(long bytes) {
+    private static TopicReserve reserveOfBytes(long bytes) {
         return new TopicReserve(bytes, RESERVABLE_BYTES, TopicReserve.UNLIMITED);
     }
 
@@ -58,19 +58,19 @@ class TopicReservesTest {
 
     @Test
     void concurrentSpaceReservationsCannotExceedThePool() {
-        createTopic("one", pooledReserve(60));
+        createTopic("one", reserveOfBytes(60));
 
-        assertThat(createTopic("two", pooledReserve(41))).isEqualTo(new ReserveTooLarge(41, "", RESERVABLE_BYTES, 60));
+        assertThat(createTopic("two", reserveOfBytes(41))).isEqualTo(new ReserveTooLarge(41, "", RESERVABLE_BYTES, 60));
         assertThat(state.topics().topic("two")).isEmpty();
-        createTopic("two", pooledReserve(40));
-        assertThat(alterTopic("one", pooledReserve(61))).isEqualTo(new ReserveTooLarge(61, "", RESERVABLE_BYTES, 40));
+        createTopic("two", reserveOfBytes(40));
+        assertThat(alterTopic("one", reserveOfBytes(61))).isEqualTo(new ReserveTooLarge(61, "", RESERVABLE_BYTES, 40));
         assertThat(storedReservedBytes("one")).isEqualTo(60);
     }
 
     @Test
     void limitOfANamespaceCountsOnlyItsTopicsAndDeadLetterQueues() {
-        createTopic("ab%other", pooledReserve(30));
-        createTopic("%DLQ%a%group", pooledReserve(15));
+        createTopic("ab%other", reserveOfBytes(30));
+        createTopic("%DLQ%a%group", reserveOfBytes(15));
 
         assertThat(createTopic("a%orders", new TopicReserve(6, RESERVABLE_BYTES, 20)))
                 .isEqualTo(new ReserveTooLarge(6, "a", 20, 15));
@@ -80,7 +80,7 @@ class TopicReservesTest {
 
     @Test
     void reservedSpaceCanBeLoweredAfterThePoolShrinks() {
-        createTopic("one", pooledReserve(60));
+        createTopic("one", reserveOfBytes(60));
 
         alterTopic("one", new TopicReserve(50, 10, TopicReserve.UNLIMITED));
 
@@ -89,7 +89,7 @@ class TopicReservesTest {
 
     @Test
     void changingOtherSettingsKeepsReservedSpace() {
-        createTopic("one", pooledReserve(60));
+        createTopic("one", reserveOfBytes(60));
 
         apply(new ConfigureTopic(NOW, "one", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
 
@@ -98,9 +98,9 @@ class TopicReservesTest {
 
     @Test
     void reservedSpaceIsFreedOnTopicDeleteAndRestoredOnUndelete() {
-        createTopic("one", pooledReserve(60));
+        createTopic("one", reserveOfBytes(60));
         apply(new DeleteTopic(NOW, "one", NOW + 1000));
-        createTopic("two", pooledReserve(RESERVABLE_BYTES));
+        createTopic("two", reserveOfBytes(RESERVABLE_BYTES));
 
         apply(RestoreOrPurgeDeleted.ofTopic(NOW, 1, UndoWindow.Action.BACK, 0, 0, "one"));
 

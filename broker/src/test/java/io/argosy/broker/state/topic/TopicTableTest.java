@@ -68,7 +68,7 @@ class TopicTableTest {
         store.flush();
 
         assertThat(told).containsExactly(1L);
-        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
         assertThat(restarted.topics.brokerGroupStage()).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(restarted.topics.version()).isEqualTo(1);
     }
@@ -121,7 +121,7 @@ class TopicTableTest {
         delete("topic7");
         store.flush();
 
-        LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(store.crashAndReopen(), leader.raft.entries());
 
         assertThat(restarted.topics.all()).isEqualTo(leader.topics.all()).hasSize(49);
         assertThat(restarted.topics.version()).isEqualTo(51);

@@ -34,12 +34,12 @@ final class BrokerGroupReplicas {
 
     private final String name;
     private final AtomicInteger failedLookups = new AtomicInteger();
-    private final AtomicInteger roundRobin = new AtomicInteger();
+    private final AtomicInteger roundRobinCounter = new AtomicInteger();
     private volatile List<HostPort> replicas = List.of();
     private volatile @Nullable HostPort leader;
 
     /** How long the replicas have been reporting no leader. Negative if the latest report named one. */
-    private volatile long leaderlessNanos = -1;
+    private volatile long leaderlessDurationNanos = -1;
 
     private long leaderlessSinceNanos;
     private ByteString groupUuid = ByteString.EMPTY;
@@ -77,10 +77,10 @@ final class BrokerGroupReplicas {
     }
 
     synchronized void recordLeadership(boolean hasLeader, long nowNanos) {
-        if (leaderlessNanos < 0) {
+        if (leaderlessDurationNanos < 0) {
             leaderlessSinceNanos = nowNanos;
         }
-        leaderlessNanos = hasLeader ? -1 : Math.max(0, nowNanos - leaderlessSinceNanos);
+        leaderlessDurationNanos = hasLeader ? -1 : Math.max(0, nowNanos - leaderlessSinceNanos);
     }
 
     /**
@@ -89,7 +89,7 @@ final class BrokerGroupReplicas {
      * @param down the number of replicas that refuse connections
      */
     boolean lacksMajority(long down) {
-        return leaderlessNanos >= (2 * down >= replicas.size() ? 0 : ELECTION_NANOS_MAX);
+        return leaderlessDurationNanos >= (2 * down >= replicas.size() ? 0 : ELECTION_NANOS_MAX);
     }
 
     /** Returns the broker group's UUID, which is empty until a server has reported it. */
@@ -149,12 +149,12 @@ final class BrokerGroupReplicas {
         if (known != null && !tried.contains(known) && !connections.isBroken(known)) {
             return Optional.of(known);
         }
-        return pickReplica(replicas, roundRobin, tried, connections);
+        return pickReplica(replicas, roundRobinCounter, tried, connections);
     }
 
     /** Picks a replica outside {@code others}. Prefers working connections, and gives the leader no priority. */
-    Optional<HostPort> pickExcluding(Set<HostPort> others, ConnectionPool connections) {
-        return pickReplica(replicas, roundRobin, others, connections);
+    Optional<HostPort> pickReplicaExcluding(Set<HostPort> others, ConnectionPool connections) {
+        return pickReplica(replicas, roundRobinCounter, others, connections);
     }
 
     static Optional<HostPort> pickReplica(

@@ -54,7 +54,7 @@ public final class BrokerSessions implements AutoCloseable {
 
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
     private static final Duration SETTINGS_SYNC_INTERVAL = Duration.ofMinutes(5);
-    private static final long REOPEN_MILLIS = 1_000;
+    private static final long REOPEN_DELAY_MILLIS = 1_000;
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
     /** The producer or consumer that owns the sessions. */
@@ -86,7 +86,7 @@ public final class BrokerSessions implements AutoCloseable {
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final Owner owner;
-    private final Map<String, GroupSession> streams = new ConcurrentHashMap<>();
+    private final Map<String, GroupSession> sessionsByBrokerGroup = new ConcurrentHashMap<>();
     private final Runnable stopHeartbeats;
     private final Runnable stopSettingsSync;
     private volatile boolean closed;
@@ -101,9 +101,9 @@ public final class BrokerSessions implements AutoCloseable {
 
     /** Opens a session with the broker group, unless one exists. */
     public void ensureSession(String brokerGroup) {
-        if (!closed && !streams.containsKey(brokerGroup)) {
+        if (!closed && !sessionsByBrokerGroup.containsKey(brokerGroup)) {
             GroupSession stream = new GroupSession(brokerGroup);
-            if (streams.putIfAbsent(brokerGroup, stream) == null) {
+            if (sessionsByBrokerGroup.putIfAbsent(brokerGroup, stream) == null) {
                 stream.open();
             }
         }
@@ -111,14 +111,14 @@ public final class BrokerSessions implements AutoCloseable {
 
     /** Resends the settings on every session, for example because the list of topics has changed. */
     public void resendSettings() {
-        streams.values().forEach(GroupSession::sendSettings);
+        sessionsByBrokerGroup.values().forEach(GroupSession::sendSettings);
     }
 
     private void heartbeat() {
         HeartbeatRequest.Builder request = HeartbeatRequest.newBuilder().setClientType(owner.type());
         owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
-        streams.values().forEach(GroupSession::open);
-        for (String brokerGroup : streams.keySet()) {
+        sessionsByBrokerGroup.values().forEach(GroupSession::open);
+        for (String brokerGroup : sessionsByBrokerGroup.keySet()) {
             link.request(
                             new RequestTarget.Group(brokerGroup),
                             MessagingServiceGrpc.getHeartbeatMethod(),
@@ -147,8 +147,8 @@ public final class BrokerSessions implements AutoCloseable {
         NotifyClientTerminationRequest.Builder request = NotifyClientTerminationRequest.newBuilder();
         owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
 
-        CompletableFuture<?>[] farewells = streams.keySet().stream()
-                .filter(brokerGroup -> !link.isDown(brokerGroup))
+        CompletableFuture<?>[] farewells = sessionsByBrokerGroup.keySet().stream()
+                .filter(brokerGroup -> !link.isBrokerGroupDown(brokerGroup))
                 .map(brokerGroup -> link.request(
                                 new RequestTarget.Group(brokerGroup),
                                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
@@ -167,11 +167,11 @@ public final class BrokerSessions implements AutoCloseable {
                 .orTimeout(1, TimeUnit.SECONDS)
                 .handle((ignored, failure) -> true)
                 .join();
-        streams.values().forEach(GroupSession::closeStream);
+        sessionsByBrokerGroup.values().forEach(GroupSession::closeStream);
     }
 
     /** Converts the configured bootstrap addresses to the protocol's {@code Endpoints} message. */
-    static Endpoints accessPoint(ClientSettings settings) {
+    static Endpoints bootstrapEndpoints(ClientSettings settings) {
         boolean literal = settings.accessPoints().stream()
                 .allMatch(point -> IPV4.matcher(point.host()).matches());
         var endpoints = Endpoints.newBuilder().setScheme(literal ? AddressScheme.IPv4 : AddressScheme.DOMAIN_NAME);
@@ -184,7 +184,7 @@ public final class BrokerSessions implements AutoCloseable {
     private Settings fullSettings() {
         return owner.settings()
                 .setClientType(owner.type())
-                .setAccessPoint(accessPoint(link.settings()))
+                .setAccessPoint(bootstrapEndpoints(link.settings()))
                 .setRequestTimeout(ProtoTimes.toProto(link.settings().requestTimeout()))
                 .setUserAgent(UA.newBuilder()
                         .setLanguage(Language.JAVA)
@@ -217,7 +217,7 @@ public final class BrokerSessions implements AutoCloseable {
                 }
                 Optional<HostPort> server = link.pickServer(new RequestTarget.Group(brokerGroup), Set.of());
                 if (server.isEmpty()) {
-                    link.trySchedule(REOPEN_MILLIS, this::open);
+                    link.trySchedule(REOPEN_DELAY_MILLIS, this::open);
                     return;
                 }
                 call = new TelemetryCall(server.get(), this);
@@ -229,7 +229,7 @@ public final class BrokerSessions implements AutoCloseable {
             if (which.equals(call)) {
                 call = null;
                 log.debug("telemetry stream ended group={} status={}", brokerGroup, status);
-                link.trySchedule(REOPEN_MILLIS, this::open);
+                link.trySchedule(REOPEN_DELAY_MILLIS, this::open);
             }
         }
 
@@ -288,11 +288,11 @@ public final class BrokerSessions implements AutoCloseable {
 
     /** One Telemetry stream, which carries the client's settings and the broker's commands. */
     private final class TelemetryCall implements GrpcCall.Listener<TelemetryCommand> {
-        private final GroupSession stream;
+        private final GroupSession session;
         private final GrpcCall<TelemetryCommand, TelemetryCommand> call;
 
-        TelemetryCall(HostPort server, GroupSession stream) {
-            this.stream = stream;
+        TelemetryCall(HostPort server, GroupSession session) {
+            this.session = session;
             var spec = new GrpcCall.Spec<>(server, getTelemetryMethod(), CallOptions.DEFAULT, signer);
             this.call = new GrpcCall<>(link, spec, this);
             call.start(1);
@@ -300,13 +300,13 @@ public final class BrokerSessions implements AutoCloseable {
 
         @Override
         public void onResponse(TelemetryCommand command) {
-            call.requestNext();
-            stream.onCommand(command);
+            call.requestNextResponse();
+            session.onCommand(command);
         }
 
         @Override
         public void onClosed(io.grpc.Status status) {
-            stream.closed(this, status);
+            session.closed(this, status);
         }
     }
 

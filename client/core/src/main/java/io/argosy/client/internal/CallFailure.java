@@ -26,18 +26,18 @@ public final class CallFailure extends RuntimeException {
 
     private final Kind kind;
     private final int code;
-    private final boolean followsUnknownOutcome;
+    private final boolean earlierAttemptOutcomeUnknown;
 
     /** Creates a failure with a RocketMQ status code, which is 0 if no server responded. */
     public CallFailure(Kind kind, int code, String message) {
         this(kind, code, message, false);
     }
 
-    private CallFailure(Kind kind, int code, String message, boolean followsUnknownOutcome) {
+    private CallFailure(Kind kind, int code, String message, boolean earlierAttemptOutcomeUnknown) {
         super(message, null, false, false);
         this.kind = kind;
         this.code = code;
-        this.followsUnknownOutcome = followsUnknownOutcome;
+        this.earlierAttemptOutcomeUnknown = earlierAttemptOutcomeUnknown;
     }
 
     /**
@@ -53,7 +53,7 @@ public final class CallFailure extends RuntimeException {
      * attempt was rejected, because an earlier attempt may have timed out.
      */
     public boolean mayHaveTakenEffect() {
-        return followsUnknownOutcome || kind == Kind.UNKNOWN_OUTCOME;
+        return earlierAttemptOutcomeUnknown || kind == Kind.UNKNOWN_OUTCOME;
     }
 
     /** Returns whether a server rejected the last attempt with a permanent error, so that a retry is pointless. */
@@ -86,7 +86,7 @@ public final class CallFailure extends RuntimeException {
      * @param last the failure of the last attempt, if there was one
      * @param noAttempt the reason to report if {@code last} is null
      */
-    static CallFailure expired(String what, boolean maybeDone, @Nullable CallFailure last, String noAttempt) {
+    static CallFailure deadlineExceeded(String what, boolean maybeDone, @Nullable CallFailure last, String noAttempt) {
         CallFailure failure = last == null ? new CallFailure(Kind.NOT_REACHABLE, 0, noAttempt) : last;
         String outcome = maybeDone
                 ? " was not confirmed in time and may or may not have happened; last: "

@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
 public record ClientEnvironment(ClientScheduler scheduler, ChannelFactory channelFactory, RandomGenerator random) {
 
     /** Returns the environment that uses the system clock and the real network. */
-    public static ClientEnvironment real(ClientSettings settings) {
+    public static ClientEnvironment createDefault(ClientSettings settings) {
         return new ClientEnvironment(new TimerThread(), new NettyChannelFactory(settings), new SecureRandom());
     }
 }

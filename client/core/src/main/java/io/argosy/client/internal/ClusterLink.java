@@ -36,7 +36,7 @@ public final class ClusterLink implements AutoCloseable {
     private final LeaderTracker leaders;
     private final RouteCache routes;
     private final StaleRouteRefresher staleRoutes = new StaleRouteRefresher(this);
-    private final AtomicInteger nextServer = new AtomicInteger();
+    private final AtomicInteger nextServerIndex = new AtomicInteger();
     private volatile boolean closed;
 
     /**
@@ -115,7 +115,7 @@ public final class ClusterLink implements AutoCloseable {
         return full / 2 + random.nextLong(full / 2 + 1);
     }
 
-    CallOptions deadlineOptions(Duration time) {
+    CallOptions callOptionsWithDeadline(Duration time) {
         return CallOptions.DEFAULT.withDeadline(
                 Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker()));
     }
@@ -197,12 +197,12 @@ public final class ClusterLink implements AutoCloseable {
             return leaders.pickReplica(wanted.name(), tried);
         }
         Optional<HostPort> accessPoint =
-                BrokerGroupReplicas.pickReplica(settings.accessPoints(), nextServer, tried, connections);
+                BrokerGroupReplicas.pickReplica(settings.accessPoints(), nextServerIndex, tried, connections);
         if (accessPoint.isPresent() && !connections.isBroken(accessPoint.get())) {
             return accessPoint;
         }
         List<HostPort> known = new ArrayList<>(leaders.knownReplicas());
-        Optional<HostPort> replica = BrokerGroupReplicas.pickReplica(known, nextServer, tried, connections);
+        Optional<HostPort> replica = BrokerGroupReplicas.pickReplica(known, nextServerIndex, tried, connections);
         return replica.isPresent() ? replica : accessPoint;
     }
 
@@ -225,8 +225,8 @@ public final class ClusterLink implements AutoCloseable {
      * Returns whether too few replicas are reachable for the broker group to have a leader. Unreachable replicas are
      * retried every second.
      */
-    public boolean isDown(String group) {
-        return leaders.isDown(group);
+    public boolean isBrokerGroupDown(String group) {
+        return leaders.isBrokerGroupDown(group);
     }
 
     /**
@@ -252,8 +252,8 @@ public final class ClusterLink implements AutoCloseable {
         }
     }
 
-    UnresponsiveLeaderDetector stallDetector() {
-        return leaders.stallDetector();
+    UnresponsiveLeaderDetector unresponsiveLeaderDetector() {
+        return leaders.unresponsiveLeaderDetector();
     }
 
     /**

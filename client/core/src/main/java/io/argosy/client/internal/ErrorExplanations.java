@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds error messages that explain a connection failure or status code and say how to fix it. */
 final class ErrorExplanations {
 
-    private static final String PORT_ADVICE = "; the endpoint must be the client.port of a name server or broker";
+    private static final String WRONG_PORT_HINT = "; the endpoint must be the client.port of a name server or broker";
 
     private ErrorExplanations() {}
 
@@ -23,7 +23,7 @@ final class ErrorExplanations {
         if (status.getCause() instanceof GrpcCall.LocalFailure local) {
             return "an error in this client ended the request to " + server + ": " + local.getMessage();
         }
-        String portAdvice = given ? PORT_ADVICE : "";
+        String portAdvice = given ? WRONG_PORT_HINT : "";
         for (Throwable cause = status.getCause(); cause != null; cause = nextCause(cause)) {
             if (cause instanceof UnknownHostException) {
                 return "host name '" + server.host() + "' cannot be resolved; check the endpoints for a typing error";

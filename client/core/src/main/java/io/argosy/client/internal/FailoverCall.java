@@ -22,7 +22,7 @@ final class FailoverCall<Q, R> {
      * The request and its target.
      *
      * @param description the operation, for error messages, such as "sending to topic t"
-     * @param status extracts the status from a response
+     * @param statusExtractor extracts the status from a response
      */
     record Spec<Q, R>(
             RequestTarget target,
@@ -30,7 +30,7 @@ final class FailoverCall<Q, R> {
             Q request,
             RequestHeaderSigner signer,
             String description,
-            Function<R, io.argosy.proto.v2.Status> status) {}
+            Function<R, io.argosy.proto.v2.Status> statusExtractor) {}
 
     private final ClusterLink link;
     private final Spec<Q, R> spec;
@@ -53,7 +53,7 @@ final class FailoverCall<Q, R> {
         if (link.isClosed()) {
             fail(new CallFailure(Kind.CLOSED, 0, spec.description + " ended: the client was closed"));
         } else if (leftNanos <= 0 || callback.isAbandoned()) {
-            fail(CallFailure.expired(
+            fail(CallFailure.deadlineExceeded(
                     spec.description,
                     outcomeUnknown && spec.target instanceof RequestTarget.Group,
                     lastFailure,
@@ -90,20 +90,22 @@ final class FailoverCall<Q, R> {
     private final class Attempt implements GrpcCall.Listener<R> {
         private final HostPort server;
         private final GrpcCall<Q, R> call;
-        private Optional<UnresponsiveLeaderDetector.WatchedCall> watched = Optional.empty();
+        private Optional<UnresponsiveLeaderDetector.WatchedCall> watchedCall = Optional.empty();
         private @Nullable R response;
 
         Attempt(HostPort server, Duration timeout) {
             this.server = server;
             this.call = new GrpcCall<>(
-                    link, new GrpcCall.Spec<>(server, spec.method, link.deadlineOptions(timeout), spec.signer), this);
+                    link,
+                    new GrpcCall.Spec<>(server, spec.method, link.callOptionsWithDeadline(timeout), spec.signer),
+                    this);
         }
 
         void start() {
             if (spec.target instanceof RequestTarget.Group group) {
-                watched = Optional.of(link.stallDetector().watch(group.name(), server, this::abandon));
+                watchedCall = Optional.of(link.unresponsiveLeaderDetector().watch(group.name(), server, this::abandon));
             }
-            call.sendOnce(spec.request);
+            call.startWithSingleRequest(spec.request);
         }
 
         /** Abandons this attempt, because the server is unresponsive and another replica has become the leader. */
@@ -118,9 +120,9 @@ final class FailoverCall<Q, R> {
 
         @Override
         public void onClosed(Status status) {
-            watched.ifPresent(link.stallDetector()::unwatch);
+            watchedCall.ifPresent(link.unresponsiveLeaderDetector()::unwatch);
             if (status.isOk() && response != null) {
-                link.stallDetector().recordResponse(server);
+                link.unresponsiveLeaderDetector().recordResponse(server);
                 handleResponse(response);
             } else if (status.getCode() == Status.Code.UNAUTHENTICATED) {
                 reject(Code.UNAUTHORIZED, status);
@@ -144,7 +146,7 @@ final class FailoverCall<Q, R> {
         }
 
         private void handleResponse(R message) {
-            io.argosy.proto.v2.Status status = spec.status.apply(message);
+            io.argosy.proto.v2.Status status = spec.statusExtractor.apply(message);
             Code code = status.getCode();
             if (!StatusCodeClassifier.isRetryable(code)) {
                 callback.onResponse(message);

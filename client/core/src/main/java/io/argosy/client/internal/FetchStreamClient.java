@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * callbacks run without the lock, on a network thread or the timer thread.
  *
  * <p>Each request stays in the {@link #pendingFetches} map until its response arrives, and a new stream resends everything in
- * that map. While the map is not empty, {@link #checkStream} periodically ensures that there is a responsive stream.
+ * that map. While the map is not empty, {@link #checkStreamHealth} periodically ensures that there is a responsive stream.
  */
 public final class FetchStreamClient implements AutoCloseable {
 
-    private static final MethodDescriptor<FetchRequest, ParsedFetchResponse> FETCH =
+    private static final MethodDescriptor<FetchRequest, ParsedFetchResponse> FETCH_METHOD =
             BulkGrpc.getFetchMethod().toBuilder(
                             BulkGrpc.getFetchMethod().getRequestMarshaller(),
                             new IncomingMarshaller<>(ParsedFetchResponse::parse))
@@ -51,14 +51,14 @@ public final class FetchStreamClient implements AutoCloseable {
     // The fetch requests that await a response, by correlation ID. This field and those below are guarded by this
     // object's monitor.
     private final Map<Long, PendingFetch> pendingFetches = new LinkedHashMap<>();
-    private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
+    private final Map<HostPort, Long> avoidUntilNanosByServer = new HashMap<>();
     /** The open Fetch stream. If null, the next one is opened no earlier than {@link #reopenAtNanos}. */
     private @Nullable Stream stream;
 
     private long reopenAtNanos;
-    private long longestWaitNanos;
+    private long longestLongPollNanos;
     private long lastCorrelationId;
-    private int failures;
+    private int consecutiveFailures;
     private boolean closed;
 
     public static final class PendingFetch {
@@ -66,7 +66,7 @@ public final class FetchStreamClient implements AutoCloseable {
         private final FetchRequest request;
         private final ResponseCallback<ParsedFetchResponse> callback;
         /** How many times a replica has answered this request by saying that it lacks the requested message. */
-        private int missingDataCount;
+        private int missingMessageResponseCount;
 
         private PendingFetch(long correlationId, FetchRequest request, ResponseCallback<ParsedFetchResponse> callback) {
             this.correlationId = correlationId;
@@ -79,7 +79,7 @@ public final class FetchStreamClient implements AutoCloseable {
         this.link = link;
         this.group = new RequestTarget.Group(group);
         this.headerSigner = headerSigner;
-        this.timeoutCheck = new RecurringCheck(link, this::checkStream);
+        this.timeoutCheck = new RecurringCheck(link, this::checkStreamHealth);
         this.reopenAtNanos = link.nanoTime();
     }
 
@@ -96,14 +96,15 @@ public final class FetchStreamClient implements AutoCloseable {
                 correlation, request.setCorrelation(correlation).build(), reply);
         if (!closed) {
             if (stream != null && pendingFetches.isEmpty()) {
-                stream.waitStartNanos = link.nanoTime();
+                stream.awaitingResponseSinceNanos = link.nanoTime();
             }
             pendingFetches.put(correlation, fetch);
-            longestWaitNanos = Math.max(longestWaitNanos, TimeUnit.MILLISECONDS.toNanos(fetch.request.getWaitMillis()));
+            longestLongPollNanos =
+                    Math.max(longestLongPollNanos, TimeUnit.MILLISECONDS.toNanos(fetch.request.getWaitMillis()));
             if (stream != null) {
                 stream.send(fetch);
             } else {
-                openIfDue();
+                openStreamIfDue();
             }
             timeoutCheck.scheduleWithin(CHECK_INTERVAL_NANOS);
         }
@@ -136,15 +137,15 @@ public final class FetchStreamClient implements AutoCloseable {
     /** Closes the stream. Pending requests are resent on a new stream, which opens after {@code waitNanos}. */
     private void abandonStream(Stream left, boolean avoid, long waitNanos) {
         if (avoid) {
-            avoidedUntilNanos.put(left.server, link.nanoTime() + AVOID_REPLICA_NANOS);
+            avoidUntilNanosByServer.put(left.server, link.nanoTime() + AVOID_REPLICA_NANOS);
         }
         stream = null;
         left.call.cancel(Status.CANCELLED.withDescription("no longer wanted"));
         reopenAtNanos = link.nanoTime() + waitNanos;
-        openIfDue();
+        openStreamIfDue();
     }
 
-    private void openIfDue() {
+    private void openStreamIfDue() {
         long now = link.nanoTime();
         if (closed || pendingFetches.isEmpty() || link.isClosed()) {
             return;
@@ -165,8 +166,8 @@ public final class FetchStreamClient implements AutoCloseable {
 
     private Set<HostPort> avoidedServers() {
         long now = link.nanoTime();
-        avoidedUntilNanos.values().removeIf(until -> until - now <= 0);
-        return avoidedUntilNanos.keySet();
+        avoidUntilNanosByServer.values().removeIf(until -> until - now <= 0);
+        return avoidUntilNanosByServer.keySet();
     }
 
     private Optional<HostPort> pickServer() {
@@ -174,18 +175,18 @@ public final class FetchStreamClient implements AutoCloseable {
         if (server.isPresent()) {
             return server;
         }
-        avoidedUntilNanos.clear();
+        avoidUntilNanosByServer.clear();
         return link.pickServer(group, Set.of());
     }
 
     // --- The following methods handle timer ticks and gRPC stream events.
 
-    private synchronized long checkStream() {
+    private synchronized long checkStreamHealth() {
         if (closed || pendingFetches.isEmpty() || link.isClosed()) {
             return RecurringCheck.NEVER;
         }
         if (stream == null) {
-            openIfDue();
+            openStreamIfDue();
         } else if (isUnresponsive(stream)) {
             abandonStream(stream, true, 0);
         } else if (shouldSwitchToLeader(stream)) {
@@ -196,8 +197,9 @@ public final class FetchStreamClient implements AutoCloseable {
 
     /** Even without new messages, a healthy server responds when a long poll's wait time ends. */
     private boolean isUnresponsive(Stream current) {
-        long timeoutNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
-        return link.nanoTime() - current.waitStartNanos >= timeoutNanos;
+        long timeoutNanos =
+                longestLongPollNanos + link.settings().requestTimeout().toNanos();
+        return link.nanoTime() - current.awaitingResponseSinceNanos >= timeoutNanos;
     }
 
     /**
@@ -220,9 +222,10 @@ public final class FetchStreamClient implements AutoCloseable {
         if (stream != from || fetch == null) {
             return Optional.empty();
         }
-        from.waitStartNanos = link.nanoTime();
-        failures = 0;
-        if (response.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.missingDataCount < MISSING_DATA_RESPONSES_MAX) {
+        from.awaitingResponseSinceNanos = link.nanoTime();
+        consecutiveFailures = 0;
+        if (response.code() == Code.HA_NOT_AVAILABLE_VALUE
+                && ++fetch.missingMessageResponseCount < MISSING_DATA_RESPONSES_MAX) {
             abandonStream(from, true, SHORT_RETRY_NANOS);
             return Optional.empty();
         }
@@ -250,9 +253,9 @@ public final class FetchStreamClient implements AutoCloseable {
                 if (!status.isOk()) {
                     link.invalidateLeader(group, which.server);
                 }
-                long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(failures++));
+                long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(consecutiveFailures++));
                 reopenAtNanos = link.nanoTime() + Math.max(SHORT_RETRY_NANOS, waitNanos);
-                openIfDue();
+                openStreamIfDue();
             }
         }
     }
@@ -263,14 +266,15 @@ public final class FetchStreamClient implements AutoCloseable {
         private final HostPort server;
         private final GrpcCall<FetchRequest, ParsedFetchResponse> call;
         /** When this stream began to wait for its next response. Guarded by the enclosing object's monitor. */
-        private long waitStartNanos = link.nanoTime();
+        private long awaitingResponseSinceNanos = link.nanoTime();
 
         Stream(HostPort server) {
             this.server = server;
             // A restored broker group rejects the stream until the client has looked up the group's new UUID.
             RequestHeaderSigner signer =
                     headerSigner.withExpectedBrokerGroup(group.name(), link.brokerGroupUuid(group.name()));
-            this.call = new GrpcCall<>(link, new GrpcCall.Spec<>(server, FETCH, CallOptions.DEFAULT, signer), this);
+            this.call =
+                    new GrpcCall<>(link, new GrpcCall.Spec<>(server, FETCH_METHOD, CallOptions.DEFAULT, signer), this);
             call.start(FLOW_CONTROL_WINDOW_RESPONSES);
         }
 
@@ -281,7 +285,7 @@ public final class FetchStreamClient implements AutoCloseable {
         @Override
         public void onResponse(ParsedFetchResponse response) {
             FetchStreamClient.this.onResponse(this, response).ifPresent(fetch -> fetch.callback.onResponse(response));
-            call.requestNext();
+            call.requestNextResponse();
         }
 
         @Override

@@ -31,7 +31,7 @@ final class GrpcCall<Q, R> {
      * Whether the current thread is executing a call from a {@code GrpcCall} into the gRPC library. If so, listener
      * callbacks are deferred, so that they never run in the middle of the code that made that call.
      */
-    private static final ThreadLocal<Boolean> IN_GRPC = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<Boolean> INSIDE_GRPC_LIBRARY = ThreadLocal.withInitial(() -> false);
 
     /**
      * Receives a call's events one at a time, on a network thread or the timer thread. It must not block. If it throws,
@@ -94,12 +94,12 @@ final class GrpcCall<Q, R> {
     /**
      * Starts the call.
      *
-     * @param responsesMax the number of responses that may arrive before {@link #requestNext} is called
+     * @param responsesMax the number of responses that may arrive before {@link #requestNextResponse} is called
      */
     void start(int responsesMax) {
         callSyncContext.execute(() -> {
             if (state == State.NEW) {
-                runInGrpc(() -> {
+                runWithCallbacksDeferred(() -> {
                     ClientCall<Q, R> started =
                             link.connections().channel(spec.server).newCall(spec.method, spec.options);
                     call = started;
@@ -112,27 +112,27 @@ final class GrpcCall<Q, R> {
     }
 
     /** Starts the call, sends a single request, and accepts any number of responses. */
-    void sendOnce(Q request) {
+    void startWithSingleRequest(Q request) {
         start(Integer.MAX_VALUE);
         send(request);
         halfClose();
     }
 
     void send(Q message) {
-        runIfState(now -> now == State.OPEN, open -> open.sendMessage(message));
+        runIfStateAllows(now -> now == State.OPEN, open -> open.sendMessage(message));
     }
 
     /** Half-closes the call: no more requests will be sent. */
     void halfClose() {
-        runIfState(now -> now == State.OPEN, open -> {
+        runIfStateAllows(now -> now == State.OPEN, open -> {
             state = State.HALF_CLOSED;
             open.halfClose();
         });
     }
 
     /** Tells gRPC's flow control that the listener is ready for one more response. */
-    void requestNext() {
-        runIfState(now -> now != State.CANCELED, open -> open.request(1));
+    void requestNextResponse() {
+        runIfStateAllows(now -> now != State.CANCELED, open -> open.request(1));
     }
 
     /**
@@ -140,7 +140,7 @@ final class GrpcCall<Q, R> {
      * given status instead of the status that gRPC reports.
      */
     void cancel(Status status) {
-        runIfState(now -> now != State.CANCELED, open -> {
+        runIfStateAllows(now -> now != State.CANCELED, open -> {
             state = State.CANCELED;
             open.cancel(status.getDescription(), status.getCause());
         });
@@ -152,28 +152,28 @@ final class GrpcCall<Q, R> {
     }
 
     /** Runs an operation on the gRPC call, unless the current state does not allow it. */
-    private void runIfState(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
+    private void runIfStateAllows(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
         callSyncContext.execute(() -> {
             ClientCall<Q, R> open = call;
             if (open != null && allowed.test(state)) {
-                runInGrpc(() -> action.accept(open));
+                runWithCallbacksDeferred(() -> action.accept(open));
             }
         });
     }
 
-    private static void runInGrpc(Runnable step) {
-        boolean outer = IN_GRPC.get();
-        IN_GRPC.set(true);
+    private static void runWithCallbacksDeferred(Runnable step) {
+        boolean outer = INSIDE_GRPC_LIBRARY.get();
+        INSIDE_GRPC_LIBRARY.set(true);
         try {
             step.run();
         } finally {
-            IN_GRPC.set(outer);
+            INSIDE_GRPC_LIBRARY.set(outer);
         }
     }
 
     private void dispatch(Runnable event) {
         listenerSyncContext.executeLater(event);
-        if (IN_GRPC.get() && !Thread.currentThread().equals(callbackThread)) {
+        if (INSIDE_GRPC_LIBRARY.get() && !Thread.currentThread().equals(callbackThread)) {
             link.schedule(0, listenerSyncContext::drain);
         } else {
             // If this thread is already inside a callback, the event runs after that callback returns.

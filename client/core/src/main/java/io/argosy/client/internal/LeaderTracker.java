@@ -44,22 +44,22 @@ final class LeaderTracker {
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final Map<String, BrokerGroupReplicas> groups = new ConcurrentHashMap<>();
-    private final Set<String> groupsInLookup = ConcurrentHashMap.newKeySet();
+    private final Set<String> groupsAwaitingLeaderLookup = ConcurrentHashMap.newKeySet();
     /**
      * The broker groups for which a leader lookup started by {@link #recheckLeader} is in flight. This limits each group to
      * one such lookup, however many requests fail at once.
      */
-    private final Set<String> groupsInRecheck = ConcurrentHashMap.newKeySet();
+    private final Set<String> groupsAwaitingLeaderRecheck = ConcurrentHashMap.newKeySet();
 
     /** The broker groups that are unreachable and missing from the latest cluster description. */
     private final Set<String> possiblyRemovedGroups = ConcurrentHashMap.newKeySet();
 
-    private final UnresponsiveLeaderDetector stallDetector;
+    private final UnresponsiveLeaderDetector unresponsiveLeaderDetector;
 
     LeaderTracker(ClusterLink link, RequestHeaderSigner signer) {
         this.link = link;
         this.signer = signer;
-        this.stallDetector = new UnresponsiveLeaderDetector(link, this);
+        this.unresponsiveLeaderDetector = new UnresponsiveLeaderDetector(link, this);
         link.schedulePeriodic(CHECK_INTERVAL, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
     }
 
@@ -84,7 +84,7 @@ final class LeaderTracker {
     }
 
     /** Returns whether no replica of the broker group is reachable, or too few to elect a leader. */
-    boolean isDown(String name) {
+    boolean isBrokerGroupDown(String name) {
         BrokerGroupReplicas group = replicasOf(name);
         List<HostPort> replicas = group.replicas();
         long down = replicas.stream().filter(link.connections()::isDown).count();
@@ -109,8 +109,8 @@ final class LeaderTracker {
         return replicasOf(name).batchFormatVersion();
     }
 
-    UnresponsiveLeaderDetector stallDetector() {
-        return stallDetector;
+    UnresponsiveLeaderDetector unresponsiveLeaderDetector() {
+        return unresponsiveLeaderDetector;
     }
 
     // --- The following methods handle events that suggest a leader change.
@@ -119,12 +119,12 @@ final class LeaderTracker {
     void invalidateLeader(String name, HostPort server) {
         BrokerGroupReplicas group = replicasOf(name);
         group.invalidateLeader(server);
-        searchLeader(group);
+        startLeaderSearch(group);
     }
 
     /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
     void recheckLeader(String name) {
-        if (groupsInRecheck.add(name)) {
+        if (groupsAwaitingLeaderRecheck.add(name)) {
             lookUpLeader(replicasOf(name), 0, false);
         }
     }
@@ -134,7 +134,7 @@ final class LeaderTracker {
             if (group.replicas().contains(server)) {
                 log.debug("lost connection server={} group={}", server, group.name());
                 group.invalidateLeader(server);
-                searchLeader(group);
+                startLeaderSearch(group);
             }
         }
     }
@@ -152,14 +152,14 @@ final class LeaderTracker {
      */
     void queryOtherReplicas(String name, HostPort silent) {
         replicasOf(name)
-                .pickExcluding(Set.of(silent), link.connections())
+                .pickReplicaExcluding(Set.of(silent), link.connections())
                 .ifPresent(other -> describeCluster(other, DESCRIBE_TIMEOUT).thenAccept(this::updateLeaders));
     }
 
     // --- Leader lookups.
 
-    private void searchLeader(BrokerGroupReplicas group) {
-        if (group.leader().isEmpty() && groupsInLookup.add(group.name())) {
+    private void startLeaderSearch(BrokerGroupReplicas group) {
+        if (group.leader().isEmpty() && groupsAwaitingLeaderLookup.add(group.name())) {
             lookUpLeader(group, 0, true);
         }
     }
@@ -173,7 +173,7 @@ final class LeaderTracker {
         Optional<HostPort> known =
                 group.replicas().isEmpty() ? Optional.empty() : group.pickReplica(new HashSet<>(), link.connections());
         if (link.isClosed() || known.isEmpty()) {
-            (search ? groupsInLookup : groupsInRecheck).remove(group.name());
+            (search ? groupsAwaitingLeaderLookup : groupsAwaitingLeaderRecheck).remove(group.name());
             return;
         }
         // If all known replicas are unreachable, the broker group may have moved to other addresses.
@@ -191,17 +191,17 @@ final class LeaderTracker {
                         group.invalidateLeader(server);
                     }
                     if (search) {
-                        continueSearch(group, round);
+                        continueLeaderSearch(group, round);
                     } else {
-                        groupsInRecheck.remove(group.name());
-                        searchLeader(group);
+                        groupsAwaitingLeaderRecheck.remove(group.name());
+                        startLeaderSearch(group);
                     }
                 });
     }
 
-    private void continueSearch(BrokerGroupReplicas group, int round) {
+    private void continueLeaderSearch(BrokerGroupReplicas group, int round) {
         if (group.leader().isPresent()) {
-            groupsInLookup.remove(group.name());
+            groupsAwaitingLeaderLookup.remove(group.name());
             log.debug("found leader group={} leader={}", group.name(), group.leader());
         } else {
             long waitMillis = Math.min(SEARCH_BACKOFF_MILLIS_MAX, INITIAL_SEARCH_BACKOFF_MILLIS << Math.min(round, 8));
@@ -245,7 +245,7 @@ final class LeaderTracker {
                 cluster.getGroupsList().stream().map(GroupView::getName).collect(Collectors.toSet());
         possiblyRemovedGroups.removeAll(known);
         for (BrokerGroupReplicas group : groups.values()) {
-            if (!known.contains(group.name()) && !group.replicas().isEmpty() && isDown(group.name())) {
+            if (!known.contains(group.name()) && !group.replicas().isEmpty() && isBrokerGroupDown(group.name())) {
                 handleMissingGroup(group);
             }
         }
@@ -257,7 +257,7 @@ final class LeaderTracker {
      * in a route again.
      */
     private void handleMissingGroup(BrokerGroupReplicas group) {
-        List<String> topics = link.routes().topicsIn(group.name());
+        List<String> topics = link.routes().topicsInBrokerGroup(group.name());
         if (topics.isEmpty()) {
             log.info("broker group is gone group={}", group.name());
             List<HostPort> gone = group.replicas();
@@ -276,7 +276,7 @@ final class LeaderTracker {
             log.info("group={} replicas={}", name, addresses);
             group.updateReplicas(addresses);
             addresses.forEach(link.connections()::preconnect);
-            searchLeader(group);
+            startLeaderSearch(group);
         }
     }
 
@@ -285,7 +285,10 @@ final class LeaderTracker {
         new GrpcCall<>(
                         link,
                         new GrpcCall.Spec<>(
-                                server, ClusterGrpc.getDescribeClusterMethod(), link.deadlineOptions(timeout), signer),
+                                server,
+                                ClusterGrpc.getDescribeClusterMethod(),
+                                link.callOptionsWithDeadline(timeout),
+                                signer),
                         new GrpcCall.Listener<DescribeClusterResponse>() {
                             private @Nullable DescribeClusterResponse response;
 
@@ -303,7 +306,7 @@ final class LeaderTracker {
                                 }
                             }
                         })
-                .sendOnce(DescribeClusterRequest.getDefaultInstance());
+                .startWithSingleRequest(DescribeClusterRequest.getDefaultInstance());
         return result;
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenTelemetryPropagator implements TracePropagator {
 
-    private static final W3CTraceContextPropagator FORMAT = W3CTraceContextPropagator.getInstance();
+    private static final W3CTraceContextPropagator W3C_PROPAGATOR = W3CTraceContextPropagator.getInstance();
 
     private static final TextMapGetter<Map<String, String>> PROPERTY_GETTER = new TextMapGetter<>() {
         @Override
@@ -39,7 +39,7 @@ final class OpenTelemetryPropagator implements TracePropagator {
             return Map.of();
         }
         Map<String, String> fields = new HashMap<>();
-        FORMAT.inject(Context.current(), fields, (target, key, value) -> {
+        W3C_PROPAGATOR.inject(Context.current(), fields, (target, key, value) -> {
             if (target != null) {
                 target.put(key, value);
             }
@@ -53,8 +53,9 @@ final class OpenTelemetryPropagator implements TracePropagator {
         if (!properties.containsKey("traceparent")) {
             return work.call();
         }
-        Scope scope =
-                FORMAT.extract(Context.current(), properties, PROPERTY_GETTER).makeCurrent();
+        Scope scope = W3C_PROPAGATOR
+                .extract(Context.current(), properties, PROPERTY_GETTER)
+                .makeCurrent();
         try {
             return work.call();
         } finally {

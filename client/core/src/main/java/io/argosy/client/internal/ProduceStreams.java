@@ -1,6 +1,6 @@
 package io.argosy.client.internal;
 
-import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_CLIENT;
+import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.CLIENT_SIDE_PRODUCE_METHOD;
 
 import io.argosy.client.internal.CallFailure.Kind;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * resent until its deadline. It is resent unchanged, so that brokers can deduplicate it. Thread-safe.
  *
  * <p>Each batch stays in the {@link #pendingBatches} set from {@link #send} until it succeeds or fails, whether or not a stream
- * is carrying it. {@link #checkBatches} periodically resends the batches in that set that are on no stream, so taking a
+ * is carrying it. {@link #checkBatchTimeoutsAndRetries} periodically resends the batches in that set that are on no stream, so taking a
  * batch off its stream is enough to have it resent. All decisions are made under the lock. Calling a {@link GrpcCall}
  * under the lock is safe, because its methods run no callbacks. Results are reported outside the lock.
  */
@@ -55,7 +55,7 @@ public final class ProduceStreams implements AutoCloseable {
     public ProduceStreams(ClusterLink link, RequestHeaderSigner signer) {
         this.link = link;
         this.signer = signer;
-        this.timeoutCheck = new RecurringCheck(link, this::checkBatches);
+        this.timeoutCheck = new RecurringCheck(link, this::checkBatchTimeoutsAndRetries);
     }
 
     /**
@@ -78,7 +78,7 @@ public final class ProduceStreams implements AutoCloseable {
          * Called after all batch results in one broker response have been reported, on the same thread as
          * {@link #onStored}. An implementation can use this to complete those batches together.
          */
-        default void onResponseEnd() {}
+        default void onAllBatchResultsReported() {}
 
         void onFailure(CallFailure failure);
 
@@ -218,9 +218,9 @@ public final class ProduceStreams implements AutoCloseable {
      * Stops tracking a batch that has succeeded or failed, and returns its callback. The caller must invoke that
      * callback, because no other code will.
      */
-    private BatchCallback untrack(PendingBatch delivery) {
+    private BatchCallback removePendingBatch(PendingBatch delivery) {
         if (delivery.stream != null) {
-            delivery.stream.detach(delivery);
+            delivery.stream.removeInFlightBatch(delivery);
         }
         if (!pendingBatches.remove(delivery)) {
             throw new IllegalStateException("a batch has two outcomes");
@@ -233,14 +233,14 @@ public final class ProduceStreams implements AutoCloseable {
      * Stops tracking the batch, and reports the failure to the batch's callback asynchronously, on the timer thread.
      */
     private void fail(PendingBatch delivery, CallFailure failure) {
-        BatchCallback outcome = untrack(delivery);
+        BatchCallback outcome = removePendingBatch(delivery);
         link.schedule(0, () -> outcome.onFailure(failure));
     }
 
     // --- The following methods handle timer ticks and gRPC stream events.
 
     /** Fails expired batches, resends those that are due, and closes streams whose server is unresponsive. */
-    private synchronized long checkBatches() {
+    private synchronized long checkBatchTimeoutsAndRetries() {
         long now = link.nanoTime();
         long timeoutNanos = link.settings().requestTimeout().toNanos();
         List<PendingBatch> due = new ArrayList<>();
@@ -254,7 +254,7 @@ public final class ProduceStreams implements AutoCloseable {
                 delivery.outcomeUnknown |= delivery.stream != null;
                 fail(
                         delivery,
-                        CallFailure.expired(
+                        CallFailure.deadlineExceeded(
                                 delivery.description(),
                                 delivery.outcomeUnknown,
                                 delivery.lastFailure,
@@ -283,7 +283,7 @@ public final class ProduceStreams implements AutoCloseable {
     private Optional<Runnable> onResult(Stream stream, ProduceOutcome response, List<BatchCallback> stored) {
         PendingBatch delivery = stream.inFlight.get(response.getCorrelation());
         if (delivery != null) {
-            stream.detach(delivery);
+            stream.removeInFlightBatch(delivery);
         }
         stream.recordResponse();
         if (delivery == null) {
@@ -291,7 +291,7 @@ public final class ProduceStreams implements AutoCloseable {
         }
         if (response.getCode() == Code.OK_VALUE) {
             boolean untouched = delivery.attempts == 1;
-            BatchCallback outcome = untrack(delivery);
+            BatchCallback outcome = removePendingBatch(delivery);
             stored.add(outcome);
             RouteQueue queue = delivery.outgoing.queue;
             return Optional.of(() -> {
@@ -307,7 +307,7 @@ public final class ProduceStreams implements AutoCloseable {
                 .build();
         CallFailure failure = StatusCodeClassifier.toCallFailure(status, delivery.description());
         if (!StatusCodeClassifier.isRetryable(status.getCode())) {
-            BatchCallback outcome = untrack(delivery);
+            BatchCallback outcome = removePendingBatch(delivery);
             CallFailure rejection = failure.withEarlierOutcomeUnknown(delivery.outcomeUnknown);
             return Optional.of(() -> outcome.onFailure(rejection));
         }
@@ -326,7 +326,7 @@ public final class ProduceStreams implements AutoCloseable {
 
     private synchronized void onStreamClosed(Stream stream, Status status) {
         streams.remove(stream.server, stream);
-        stream.stopWatching();
+        stream.stopUnresponsivenessWatch();
         List<PendingBatch> carried = List.copyOf(stream.inFlight.values());
         carried.stream()
                 .map(delivery -> delivery.target)
@@ -334,7 +334,7 @@ public final class ProduceStreams implements AutoCloseable {
                 .forEach(group -> link.invalidateLeader(group, stream.server));
         CallFailure failure = link.unreachableFailure(stream.server, status);
         for (PendingBatch delivery : carried) {
-            stream.detach(delivery);
+            stream.removeInFlightBatch(delivery);
             delivery.lastFailure = failure;
             Kind ifRejected = delivery.outcomeUnknown ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
             delivery.outcomeUnknown |= !ErrorExplanations.neverConnected(status);
@@ -366,21 +366,21 @@ public final class ProduceStreams implements AutoCloseable {
          */
         private Optional<UnresponsiveLeaderDetector.WatchedCall> watchedCall = Optional.empty();
 
-        private long waitStartNanos;
+        private long awaitingResponseSinceNanos;
 
         Stream(HostPort server) {
             this.server = server;
             this.call = new GrpcCall<>(
-                    link, new GrpcCall.Spec<>(server, PRODUCE_CLIENT, CallOptions.DEFAULT, signer), this);
+                    link, new GrpcCall.Spec<>(server, CLIENT_SIDE_PRODUCE_METHOD, CallOptions.DEFAULT, signer), this);
             call.start(Integer.MAX_VALUE);
         }
 
         void sendBatch(List<PendingBatch> together) {
             long now = link.nanoTime();
             if (watchedCall.isEmpty()) {
-                watchedCall = Optional.of(
-                        link.stallDetector().watch(together.get(0).target.name(), server, this::abandon));
-                waitStartNanos = now;
+                watchedCall = Optional.of(link.unresponsiveLeaderDetector()
+                        .watch(together.get(0).target.name(), server, this::abandon));
+                awaitingResponseSinceNanos = now;
             }
             long first = lastCorrelationId + 1;
             for (PendingBatch delivery : together) {
@@ -397,21 +397,21 @@ public final class ProduceStreams implements AutoCloseable {
                     first, together.get(0).outgoing.queue.topic(), batches));
         }
 
-        void detach(PendingBatch delivery) {
+        void removeInFlightBatch(PendingBatch delivery) {
             inFlight.remove(delivery.correlationId);
             delivery.stream = null;
             delivery.retryAtNanos = link.nanoTime();
         }
 
         void recordResponse() {
-            waitStartNanos = link.nanoTime();
+            awaitingResponseSinceNanos = link.nanoTime();
             if (inFlight.isEmpty()) {
-                stopWatching();
+                stopUnresponsivenessWatch();
             }
         }
 
-        void stopWatching() {
-            watchedCall.ifPresent(link.stallDetector()::unwatch);
+        void stopUnresponsivenessWatch() {
+            watchedCall.ifPresent(link.unresponsiveLeaderDetector()::unwatch);
             watchedCall = Optional.empty();
         }
 
@@ -420,7 +420,7 @@ public final class ProduceStreams implements AutoCloseable {
          * no response at all for that long while one was expected.
          */
         boolean isUnresponsive(long now, long timeoutNanos) {
-            return (watchedCall.isPresent() && now - waitStartNanos >= timeoutNanos)
+            return (watchedCall.isPresent() && now - awaitingResponseSinceNanos >= timeoutNanos)
                     || inFlight.values().stream().limit(1).anyMatch(oldest -> now - oldest.sentNanos >= timeoutNanos);
         }
 
@@ -431,7 +431,7 @@ public final class ProduceStreams implements AutoCloseable {
 
         @Override
         public void onResponse(ProduceResponse response) {
-            link.stallDetector().recordResponse(server);
+            link.unresponsiveLeaderDetector().recordResponse(server);
             List<Runnable> reports = new ArrayList<>(response.getOutcomesCount());
             List<BatchCallback> stored = new ArrayList<>(response.getOutcomesCount());
             try {
@@ -444,7 +444,7 @@ public final class ProduceStreams implements AutoCloseable {
                 // Report the batch results collected so far, even if processing a later result threw. Those batches are
                 // no longer tracked, so their senders would otherwise wait forever.
                 reports.forEach(Runnable::run);
-                stored.forEach(BatchCallback::onResponseEnd);
+                stored.forEach(BatchCallback::onAllBatchResultsReported);
             }
         }
 

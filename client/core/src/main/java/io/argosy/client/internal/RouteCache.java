@@ -38,7 +38,7 @@ final class RouteCache {
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final BiConsumer<String, List<HostPort>> onReplicasDiscovered;
-    private final Map<String, CompletableFuture<TopicRoute>> routes = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<TopicRoute>> routeFuturesByTopic = new ConcurrentHashMap<>();
     private final Map<String, CachedRoute> routesByTopic = new ConcurrentHashMap<>();
     private final Map<QueueCountKey, ReportedQueueCount> queueCounts = new ConcurrentHashMap<>();
     private final List<Consumer<TopicRoute>> listeners = new CopyOnWriteArrayList<>();
@@ -55,7 +55,7 @@ final class RouteCache {
     /** The map key under which the cache remembers how many queues a broker group has reported for a topic. */
     private record QueueCountKey(String topic, String group) {}
 
-    private record ReportedQueueCount(int queues, long requestedNanos) {}
+    private record ReportedQueueCount(int queues, long requestedAtNanos) {}
 
     /**
      * Creates an empty cache.
@@ -72,7 +72,7 @@ final class RouteCache {
     CompletableFuture<TopicRoute> route(String topic, Duration timeout) {
         long deadlineNanos = link.nanoTime() + timeout.toNanos();
         CompletableFuture<TopicRoute> asked = new CompletableFuture<>();
-        CompletableFuture<TopicRoute> others = routes.putIfAbsent(topic, asked);
+        CompletableFuture<TopicRoute> others = routeFuturesByTopic.putIfAbsent(topic, asked);
         if (others != null) {
             return others.isDone()
                     ? others
@@ -82,7 +82,7 @@ final class RouteCache {
             if (failure == null) {
                 asked.complete(route);
             } else {
-                routes.remove(topic, asked);
+                routeFuturesByTopic.remove(topic, asked);
                 asked.completeExceptionally(failure);
             }
         });
@@ -120,7 +120,7 @@ final class RouteCache {
 
     CompletableFuture<TopicRoute> lookUp(String topic, Duration timeout) {
         return fetch(topic, timeout).whenComplete((route, failure) -> {
-            if (!routes.containsKey(topic)) {
+            if (!routeFuturesByTopic.containsKey(topic)) {
                 routesByTopic.remove(topic);
             }
         });
@@ -140,7 +140,7 @@ final class RouteCache {
         long now = link.nanoTime();
         if (known == null || known.queues(group) == count) {
             queueCounts.put(key, new ReportedQueueCount(count, now));
-        } else if (before == null || now - before.requestedNanos >= REFRESH_INTERVAL_MIN_NANOS) {
+        } else if (before == null || now - before.requestedAtNanos >= REFRESH_INTERVAL_MIN_NANOS) {
             // Remember the queue count of the cached route, not the count that the broker reported. If the refreshed
             // route is still outdated, the broker's next report then triggers another refresh.
             queueCounts.put(key, new ReportedQueueCount(known.queues(group), now));
@@ -149,7 +149,7 @@ final class RouteCache {
     }
 
     /** Returns the topics whose latest route contains the broker group. */
-    List<String> topicsIn(String group) {
+    List<String> topicsInBrokerGroup(String group) {
         return routesByTopic.values().stream()
                 .map(CachedRoute::route)
                 .filter(route -> route.brokerGroups().contains(group))
@@ -158,7 +158,7 @@ final class RouteCache {
     }
 
     private void refreshAll() {
-        routes.forEach((topic, route) -> {
+        routeFuturesByTopic.forEach((topic, route) -> {
             if (route.isDone()) {
                 refresh(topic);
             }
@@ -168,7 +168,7 @@ final class RouteCache {
     private CompletableFuture<TopicRoute> fetch(String topic, Duration timeout) {
         QueryRouteRequest request = QueryRouteRequest.newBuilder()
                 .setTopic(RouteQueue.resource(link.settings().namespace(), topic))
-                .setEndpoints(BrokerSessions.accessPoint(link.settings()))
+                .setEndpoints(BrokerSessions.bootstrapEndpoints(link.settings()))
                 .build();
         return link.request(
                         RequestTarget.ANY_SERVER,
@@ -188,8 +188,8 @@ final class RouteCache {
                 : new CachedRoute(response, decode(topic, response.queues()));
         routesByTopic.put(topic, newest);
         TopicRoute route = newest.route;
-        if (routes.containsKey(topic)) {
-            routes.put(topic, CompletableFuture.completedFuture(route));
+        if (routeFuturesByTopic.containsKey(topic)) {
+            routeFuturesByTopic.put(topic, CompletableFuture.completedFuture(route));
         }
         listeners.forEach(listener -> listener.accept(route));
         return route;

@@ -25,7 +25,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
     private final ResponseCallback<List<R>> callback;
     private final GrpcCall<Q, R> call;
     private final List<R> messages = new ArrayList<>();
-    private final UnresponsiveLeaderDetector.WatchedCall watched;
+    private final UnresponsiveLeaderDetector.WatchedCall watchedCall;
 
     private ServerStreamingCall(
             ClusterLink link,
@@ -39,7 +39,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
         this.description = description;
         this.callback = callback;
         this.call = new GrpcCall<>(link, spec, this);
-        this.watched = link.stallDetector().watchLongPoll(target.name(), server, this::abandon);
+        this.watchedCall = link.unresponsiveLeaderDetector().watchLongPoll(target.name(), server, this::abandon);
     }
 
     /**
@@ -67,9 +67,9 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             link.schedule(0, () -> reply.onFailure(failure));
             return Optional.empty();
         }
-        var spec = new Spec<>(server.get(), method, link.deadlineOptions(timeout), signer);
+        var spec = new Spec<>(server.get(), method, link.callOptionsWithDeadline(timeout), signer);
         ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(link, target, spec, description, reply);
-        stream.call.sendOnce(request);
+        stream.call.startWithSingleRequest(request);
         return Optional.of(stream);
     }
 
@@ -90,7 +90,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
 
     @Override
     public void onClosed(Status status) {
-        link.stallDetector().unwatch(watched);
+        link.unresponsiveLeaderDetector().unwatch(watchedCall);
         if (status.isOk() && !messages.isEmpty()) {
             callback.onResponse(messages);
             return;

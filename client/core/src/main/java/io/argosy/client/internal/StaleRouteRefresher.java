@@ -29,9 +29,9 @@ public final class StaleRouteRefresher {
     private final ClusterLink link;
 
     /** The lookups in flight, by topic. Requests that are rejected at the same time share one lookup. */
-    private final Map<String, CompletableFuture<Boolean>> lookups = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Boolean>> routeLookupsByTopic = new ConcurrentHashMap<>();
 
-    private final Set<String> watchedTopics = ConcurrentHashMap.newKeySet();
+    private final Set<String> topicsBeingRefreshed = ConcurrentHashMap.newKeySet();
 
     StaleRouteRefresher(ClusterLink link) {
         this.link = link;
@@ -102,7 +102,7 @@ public final class StaleRouteRefresher {
      * rejecting it.
      */
     public void refreshRepeatedly(String topic) {
-        if (watchedTopics.add(topic)) {
+        if (topicsBeingRefreshed.add(topic)) {
             refreshRepeatedly(topic, 0);
         }
     }
@@ -112,19 +112,19 @@ public final class StaleRouteRefresher {
                 || !link.trySchedule(
                         BACKOFF_MILLIS.get(round),
                         () -> lookUp(topic).thenRun(() -> refreshRepeatedly(topic, round + 1)))) {
-            watchedTopics.remove(topic);
+            topicsBeingRefreshed.remove(topic);
         }
     }
 
     /** Fetches the route again. Yields false only if a server rejected the lookup or the client is closed. */
     private CompletableFuture<Boolean> lookUp(String topic) {
         CompletableFuture<Boolean> lookup = new CompletableFuture<>();
-        CompletableFuture<Boolean> shared = lookups.putIfAbsent(topic, lookup);
+        CompletableFuture<Boolean> shared = routeLookupsByTopic.putIfAbsent(topic, lookup);
         if (shared != null) {
             return shared;
         }
         link.routes().lookUp(topic, LOOKUP_TIMEOUT).whenComplete((route, thrown) -> {
-            lookups.remove(topic);
+            routeLookupsByTopic.remove(topic);
             boolean rejected = thrown != null && unwrap(thrown) instanceof CallFailure failure && failure.isRejection();
             lookup.complete(!rejected && !link.isClosed());
         });

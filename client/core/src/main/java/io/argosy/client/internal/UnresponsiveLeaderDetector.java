@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class UnresponsiveLeaderDetector {
 
-    private static final long UNRESPONSIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long UNRESPONSIVE_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** The interval between checks for an unresponsive leader when the only RPCs in flight are long polls. */
     private static final long LONG_POLL_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -52,7 +52,7 @@ final class UnresponsiveLeaderDetector {
     UnresponsiveLeaderDetector(ClusterLink link, LeaderTracker leaders) {
         this.link = link;
         this.leaders = leaders;
-        this.timeoutCheck = new RecurringCheck(link, this::check);
+        this.timeoutCheck = new RecurringCheck(link, this::checkOverdueCalls);
     }
 
     /**
@@ -61,7 +61,7 @@ final class UnresponsiveLeaderDetector {
      * @param abandon cancels the call, so that it is retried on another server
      */
     WatchedCall watch(String group, HostPort server, Runnable abandon) {
-        return watch(new WatchedCall(group, server, link.nanoTime(), false, abandon), UNRESPONSIVE_NANOS);
+        return watch(new WatchedCall(group, server, link.nanoTime(), false, abandon), UNRESPONSIVE_AFTER_NANOS);
     }
 
     /** A long poll is canceled if the leader changes, but its lack of a response never triggers a leader lookup. */
@@ -85,12 +85,12 @@ final class UnresponsiveLeaderDetector {
         watchedCalls.remove(call);
     }
 
-    private long check() {
+    private long checkOverdueCalls() {
         List<WatchedCall> silent = overdueCalls();
         Set<HostPort> asked = new HashSet<>();
         for (WatchedCall call : silent) {
             if (leaders.hasOtherLeader(call.group, call.server)) {
-                takeCalls(call.server).forEach(watchedCall -> watchedCall.onAbandon.run());
+                removeCallsToServer(call.server).forEach(watchedCall -> watchedCall.onAbandon.run());
             } else if (!call.longPoll && asked.add(call.server)) {
                 leaders.queryOtherReplicas(call.group, call.server);
             }
@@ -110,12 +110,12 @@ final class UnresponsiveLeaderDetector {
         return watchedCalls.stream()
                 .filter(call -> {
                     long heard = lastResponseNanos.getOrDefault(call.server, call.startNanos);
-                    return Math.min(now - heard, now - call.startNanos) >= UNRESPONSIVE_NANOS;
+                    return Math.min(now - heard, now - call.startNanos) >= UNRESPONSIVE_AFTER_NANOS;
                 })
                 .toList();
     }
 
-    private synchronized List<WatchedCall> takeCalls(HostPort server) {
+    private synchronized List<WatchedCall> removeCallsToServer(HostPort server) {
         List<WatchedCall> calls = new ArrayList<>(watchedCalls);
         calls.removeIf(call -> !call.server.equals(server));
         calls.forEach(watchedCalls::remove);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 final class GrpcCallTest {
 
-    private static final TelemetryCommand HELLO = TelemetryCommand.newBuilder()
+    private static final TelemetryCommand SETTINGS_COMMAND = TelemetryCommand.newBuilder()
             .setSettings(Settings.getDefaultInstance())
             .build();
 
@@ -52,12 +52,12 @@ final class GrpcCallTest {
     void responsesArriveBeforeTheClose() {
         GrpcCall<TelemetryCommand, TelemetryCommand> call = newCall();
         call.start(1);
-        call.send(HELLO);
-        call.send(HELLO);
+        call.send(SETTINGS_COMMAND);
+        call.send(SETTINGS_COMMAND);
         advanceTime();
         assertThat(events).containsExactly(Code.OK.name());
 
-        call.requestNext();
+        call.requestNextResponse();
         advanceTime();
         call.cancel(Status.CANCELLED.withDescription("enough"));
 
@@ -67,10 +67,10 @@ final class GrpcCallTest {
     }
 
     @Test
-    void closeDuringAMethodCallIsReportedAfterThatCall() {
+    void callThatFailsDuringSendReportsTheCloseAfterSendReturns() {
         simulation.network.faults(new Faults(1, 0, 0, 0, 0, 0, 0));
 
-        newCall().sendOnce(HELLO);
+        newCall().startWithSingleRequest(SETTINGS_COMMAND);
 
         assertThat(events).isEmpty();
         advanceTime();
@@ -83,8 +83,8 @@ final class GrpcCallTest {
         call.start(1);
         simulation.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
 
-        call.send(HELLO);
-        call.send(HELLO);
+        call.send(SETTINGS_COMMAND);
+        call.send(SETTINGS_COMMAND);
         call.halfClose();
 
         advanceTime();
@@ -99,8 +99,8 @@ final class GrpcCallTest {
         call.start(1);
         call.cancel(Status.CANCELLED.withDescription("left"));
 
-        call.send(HELLO);
-        call.requestNext();
+        call.send(SETTINGS_COMMAND);
+        call.requestNextResponse();
         call.halfClose();
         call.cancel(Status.CANCELLED.withDescription("left again"));
         call.start(1);

@@ -1,6 +1,6 @@
 package io.argosy.client.sim;
 
-import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.StoredLog.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,7 +15,7 @@ final class Deliveries {
     /** Shorter than brokers allow, so that a short run sees messages come again. */
     private static final long INVISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
-    record Delivery(int queueId, Stored message, String receiptHandle) {}
+    record Delivery(int queueId, StoredMessage message, String receiptHandle) {}
 
     private final StoredLog log;
     private final VirtualTime time;
@@ -36,7 +36,7 @@ final class Deliveries {
     }
 
     List<Delivery> leaseMessages(String consumers, String topic, int queueId, int countMax, boolean renewable) {
-        List<Stored> queue = log.queueMessages(topic, queueId);
+        List<StoredMessage> queue = log.queueMessages(topic, queueId);
         String prefix = consumers + "/" + topic + "/" + queueId + "/";
         int first = firstUnackedOffsets.getOrDefault(prefix, 0);
         while (first < queue.size() && ackedKeys.contains(prefix + first)) {

@@ -6,20 +6,20 @@ import java.util.random.RandomGenerator;
  * How likely each thing goes wrong, per event. Each world draws its own mixture, with most faults absent: what many
  * faults at once hide, few show.
  *
- * @param inlineCloseRate a call ends before the method that caused it has returned
+ * @param synchronousCallCloseProbability a call ends before the method that caused it has returned
  * @param sendExceptionRate gRPC throws when a message is given to it; the message may have left all the same
  * @param callCloseRate a call ends by itself
- * @param hangRate nothing comes or goes on a call any more, and neither side is told
- * @param lateCancelRate the end of a cancelled call is told up to seconds later
+ * @param callHangProbability nothing comes or goes on a call any more, and neither side is told
+ * @param delayedCancellationProbability the end of a cancelled call is told up to seconds later
  * @param busyResponseRate a server refuses for a moment
  * @param unknownOutcomeRate a batch is answered with "perhaps"
  */
 public record Faults(
-        double inlineCloseRate,
+        double synchronousCallCloseProbability,
         double sendExceptionRate,
         double callCloseRate,
-        double hangRate,
-        double lateCancelRate,
+        double callHangProbability,
+        double delayedCancellationProbability,
         double busyResponseRate,
         double unknownOutcomeRate) {
 
@@ -27,16 +27,16 @@ public record Faults(
 
     public static Faults randomFaults(RandomGenerator random) {
         return new Faults(
-                randomRate(random),
-                randomRate(random),
-                randomRate(random),
-                randomRate(random),
-                randomRate(random),
-                randomRate(random),
-                randomRate(random));
+                randomProbability(random),
+                randomProbability(random),
+                randomProbability(random),
+                randomProbability(random),
+                randomProbability(random),
+                randomProbability(random),
+                randomProbability(random));
     }
 
-    private static double randomRate(RandomGenerator random) {
+    private static double randomProbability(RandomGenerator random) {
         return switch (random.nextInt(4)) {
             case 0 -> 0.02;
             case 1 -> 0.2;

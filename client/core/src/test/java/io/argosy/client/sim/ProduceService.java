@@ -37,12 +37,12 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     public void onMessage(InboundProduceRequest request) {
         inFlightRequests++;
         group.largestRequestBytes = Math.max(group.largestRequestBytes, request.bytes().length);
-        accept(request, LEADER_WAIT_MILLIS);
+        awaitLeaderThenProcess(request, LEADER_WAIT_MILLIS);
     }
 
-    private void accept(InboundProduceRequest request, double holdMillis) {
+    private void awaitLeaderThenProcess(InboundProduceRequest request, double holdMillis) {
         if (group.leaderKnownTo(id).isEmpty() && holdMillis > 0) {
-            host.runAfter(50, () -> accept(request, holdMillis - 50));
+            host.runAfter(50, () -> awaitLeaderThenProcess(request, holdMillis - 50));
         } else {
             // Until a majority has it.
             host.runAfter(0.5 + group.network().latencyMillis(), () -> process(request));

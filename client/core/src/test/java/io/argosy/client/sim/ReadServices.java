@@ -5,7 +5,7 @@ import com.google.protobuf.Timestamp;
 import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
-import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.StoredLog.StoredMessage;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.FetchRequest;
@@ -46,10 +46,10 @@ final class ReadServices {
     }
 
     void registerHandlers() {
-        host.serve(BulkGrpc.getFetchMethod(), FetchHandler::new);
-        host.serve(MessagingServiceGrpc.getPullMessageMethod(), PullHandler::new);
-        host.serve(MessagingServiceGrpc.getReceiveMessageMethod(), ReceiveHandler::new);
-        host.serveUnary(MessagingServiceGrpc.getAckMessageMethod(), request -> {
+        host.registerMethod(BulkGrpc.getFetchMethod(), FetchHandler::new);
+        host.registerMethod(MessagingServiceGrpc.getPullMessageMethod(), PullHandler::new);
+        host.registerMethod(MessagingServiceGrpc.getReceiveMessageMethod(), ReceiveHandler::new);
+        host.registerUnaryMethod(MessagingServiceGrpc.getAckMessageMethod(), request -> {
             AckMessageResponse.Builder response =
                     AckMessageResponse.newBuilder().setStatus(Statuses.OK);
             request.getEntriesList().forEach(entry -> {
@@ -62,11 +62,11 @@ final class ReadServices {
         });
     }
 
-    void serveRenewals() {
-        host.serve(CallsGrpc.getRenewLeasesMethod(), responses -> request -> {
-            group.renewalRequests++;
-            if (group.renewalsToLose > 0) {
-                group.renewalsToLose--;
+    void registerLeaseRenewalHandler() {
+        host.registerMethod(CallsGrpc.getRenewLeasesMethod(), responses -> request -> {
+            group.leaseRenewalRequestCount++;
+            if (group.leaseRenewalsToDrop > 0) {
+                group.leaseRenewalsToDrop--;
                 return;
             }
             RenewLeasesResponse.Builder response =
@@ -111,18 +111,18 @@ final class ReadServices {
 
         @Override
         public void onMessage(FetchRequest request) {
-            List<Stored> queue = group.log.queueMessages(request.getTopic(), request.getQueueId());
+            List<StoredMessage> queue = group.log.queueMessages(request.getTopic(), request.getQueueId());
             runWhenReady(
                     () -> queue.size() > request.getOffset(),
                     request.getWaitMillis(),
                     () -> responses.send(response(request, queue)));
         }
 
-        private FetchResponse response(FetchRequest request, List<Stored> queue) {
+        private FetchResponse response(FetchRequest request, List<StoredMessage> queue) {
             FetchResponse.Builder response = FetchResponse.newBuilder().setCorrelation(request.getCorrelation());
             long next = request.getOffset();
             while (next < queue.size() && response.getRunsCount() < 5) {
-                Stored first = queue.get((int) next);
+                StoredMessage first = queue.get((int) next);
                 int count = first.batch().count() - first.indexInBatch();
                 response.addRuns(Run.newBuilder()
                         .setBaseOffset(next)
@@ -149,11 +149,11 @@ final class ReadServices {
         public void onMessage(PullMessageRequest request) {
             String topic = request.getMessageQueue().getTopic().getName();
             int queueId = request.getMessageQueue().getId();
-            List<Stored> queue = group.log.queueMessages(topic, queueId);
+            List<StoredMessage> queue = group.log.queueMessages(topic, queueId);
             double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
             runWhenReady(() -> queue.size() > request.getOffset(), wait, () -> {
                 int from = (int) request.getOffset();
-                List<Stored> found = queue.subList(
+                List<StoredMessage> found = queue.subList(
                         Math.min(from, queue.size()), Math.min(queue.size(), from + request.getBatchSize()));
                 responses.send(PullMessageResponse.newBuilder()
                         .setStatus(Statuses.of(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
@@ -192,19 +192,19 @@ final class ReadServices {
                                     request.getBatchSize(),
                                     LeaseRenewalTerms.hasRenewalFlag(request)));
                         }
-                        return !taken.isEmpty() || group.lacksTopics;
+                        return !taken.isEmpty() || group.topicsDeleted;
                     },
                     wait,
                     () -> {
-                        if (group.lacksTopics) {
+                        if (group.topicsDeleted) {
                             responses.send(ReceiveMessageResponse.newBuilder()
                                     .setStatus(Statuses.of(Code.TOPIC_NOT_FOUND))
                                     .build());
                             responses.close(Status.OK);
                             return;
                         }
-                        if (!taken.isEmpty() && group.responsesToLose > 0) {
-                            group.responsesToLose--;
+                        if (!taken.isEmpty() && group.receiveResponsesToDrop > 0) {
+                            group.receiveResponsesToDrop--;
                             return;
                         }
                         responses.send(ReceiveMessageResponse.newBuilder()
@@ -226,7 +226,7 @@ final class ReadServices {
         }
     }
 
-    private static Message toProto(String topic, int queueId, Stored stored) {
+    private static Message toProto(String topic, int queueId, StoredMessage stored) {
         return Message.newBuilder()
                 .setTopic(RouteQueue.resource("", topic))
                 .setBody(ByteString.copyFromUtf8(stored.body()))

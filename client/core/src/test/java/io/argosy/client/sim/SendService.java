@@ -36,7 +36,7 @@ final class SendService implements Incoming<SendMessageRequest> {
 
     @Override
     public void onMessage(SendMessageRequest request) {
-        accept(request, LEADER_WAIT_MILLIS);
+        awaitLeaderThenProcess(request, LEADER_WAIT_MILLIS);
     }
 
     @Override
@@ -44,9 +44,9 @@ final class SendService implements Incoming<SendMessageRequest> {
         finished = true;
     }
 
-    private void accept(SendMessageRequest request, double holdMillis) {
+    private void awaitLeaderThenProcess(SendMessageRequest request, double holdMillis) {
         if (group.leaderKnownTo(id).isEmpty() && holdMillis > 0) {
-            host.runAfter(50, () -> accept(request, holdMillis - 50));
+            host.runAfter(50, () -> awaitLeaderThenProcess(request, holdMillis - 50));
         } else {
             // Until a majority has it.
             host.runAfter(0.5 + group.network().latencyMillis(), () -> process(request));

@@ -42,7 +42,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     private boolean hangs;
 
     /** What the client did before the connection stood. */
-    private final List<Runnable> queuedBeforeConnect = new ArrayList<>();
+    private final List<Runnable> actionsAwaitingConnection = new ArrayList<>();
 
     private boolean connected;
     private Optional<Receiver<?, ?>> receiver = Optional.empty();
@@ -54,7 +54,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     /** What is to be told, one after the other. */
     private final Deque<Runnable> pendingCallbacks = new ArrayDeque<>();
 
-    private boolean inListener;
+    private boolean listenerCallbackRunning;
     private long requestArrivalNanos;
     private long responseArrivalNanos;
 
@@ -79,7 +79,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
                     network.time.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS),
                     () -> closeCall(Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded")));
         }
-        if (!maybeCloseInline()) {
+        if (!maybeInjectSynchronousClose()) {
             channel.onCallStarted(this);
         }
     }
@@ -96,18 +96,18 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         checkState(listener != null, "Not started");
         checkState(!cancelled, "call was cancelled");
         checkState(!halfClosed, "call already half-closed");
-        if (ended || maybeCloseInline()) {
+        if (ended || maybeInjectSynchronousClose()) {
             return;
         }
         boolean fails = network.withProbability(network.faults().sendExceptionRate());
         if (!fails || network.random.nextBoolean()) {
             byte[] bytes = serialize(message);
-            sendToServer(() -> receiver.ifPresent(server -> server.message(bytes)));
+            sendToServer(() -> receiver.ifPresent(server -> server.onMessage(bytes)));
         }
         if (fails) {
             throw new IllegalStateException("could not be sent");
         }
-        if (network.withProbability(network.faults().hangRate())) {
+        if (network.withProbability(network.faults().callHangProbability())) {
             hangs = true;
         }
         if (network.withProbability(network.faults().callCloseRate())) {
@@ -134,7 +134,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             return;
         }
         Status status = Status.CANCELLED.withDescription(message).withCause(cause);
-        if (network.withProbability(network.faults().lateCancelRate())) {
+        if (network.withProbability(network.faults().delayedCancellationProbability())) {
             network.time.scheduleMillis(network.random.nextDouble() * CLOSE_DELAY_MAX_MILLIS, () -> closeCall(status));
         } else if (network.random.nextBoolean()) {
             closeCall(status);
@@ -149,8 +149,8 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         }
     }
 
-    private boolean maybeCloseInline() {
-        boolean now = network.withProbability(network.faults().inlineCloseRate());
+    private boolean maybeInjectSynchronousClose() {
+        boolean now = network.withProbability(network.faults().synchronousCallCloseProbability());
         if (now) {
             closeCall(randomStatus());
         }
@@ -191,27 +191,27 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
                 sendToClient(() -> closeCall(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName())));
             }
         });
-        queuedBeforeConnect.forEach(this::sendToServer);
-        queuedBeforeConnect.clear();
+        actionsAwaitingConnection.forEach(this::sendToServer);
+        actionsAwaitingConnection.clear();
     }
 
     private void sendToServer(Runnable task) {
         if (!connected) {
-            queuedBeforeConnect.add(task);
+            actionsAwaitingConnection.add(task);
         } else if (!hangs) {
-            requestArrivalNanos = Math.max(requestArrivalNanos, arrivalNanos());
+            requestArrivalNanos = Math.max(requestArrivalNanos, randomArrivalNanos());
             network.time.scheduleAt(requestArrivalNanos, () -> channel.host().run(task));
         }
     }
 
     private void sendToClient(Runnable task) {
         if (!hangs) {
-            responseArrivalNanos = Math.max(responseArrivalNanos, arrivalNanos());
+            responseArrivalNanos = Math.max(responseArrivalNanos, randomArrivalNanos());
             network.time.scheduleAt(responseArrivalNanos, task);
         }
     }
 
-    private long arrivalNanos() {
+    private long randomArrivalNanos() {
         return network.time.nanoTime() + (long) (network.latencyMillis() * 1_000_000);
     }
 
@@ -247,10 +247,10 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             return;
         }
         pendingCallbacks.add(() -> what.invoke(target));
-        if (inListener) {
+        if (listenerCallbackRunning) {
             return;
         }
-        inListener = true;
+        listenerCallbackRunning = true;
         try {
             while (!pendingCallbacks.isEmpty()) {
                 Runnable next = pendingCallbacks.remove();
@@ -265,7 +265,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
                 }
             }
         } finally {
-            inListener = false;
+            listenerCallbackRunning = false;
         }
     }
 
@@ -280,7 +280,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             this.service = methodHandler.service().startCall(this);
         }
 
-        void message(byte[] bytes) {
+        void onMessage(byte[] bytes) {
             if (!closed) {
                 service.onMessage(methodHandler.method().parseRequest(new ByteArrayInputStream(bytes)));
             }

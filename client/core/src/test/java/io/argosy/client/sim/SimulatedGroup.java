@@ -39,17 +39,17 @@ public final class SimulatedGroup {
     int queuesMax;
 
     int largestRequestBytes;
-    boolean lacksTopics;
-    int responsesToLose;
-    int renewalsToLose;
-    int renewalRequests;
-    private int leader;
+    boolean topicsDeleted;
+    int receiveResponsesToDrop;
+    int leaseRenewalsToDrop;
+    int leaseRenewalRequestCount;
+    private int leaderId;
     private long term;
     private int batchVersion;
 
     /** What one replica thinks. */
     private static final class LeaderView {
-        private int leader;
+        private int leaderId;
         private long term;
     }
 
@@ -89,19 +89,19 @@ public final class SimulatedGroup {
     }
 
     /** Whatever routes say, batches for other queues are refused. */
-    public void limitQueues(int count) {
+    public void limitAcceptedQueueCount(int count) {
         queuesMax = count;
     }
 
     /** Rejects all sends and receives with TOPIC_NOT_FOUND, whatever the routes say. */
     public void deleteTopics() {
-        lacksTopics = true;
+        topicsDeleted = true;
     }
 
     /** Grants 30-second leases to consumers that renew them. By default the replicas lack that call. */
     public void serveLeaseRenewals() {
         deliveries.renewableLeaseNanos = LeaseRenewalTerms.LEASE_DURATION.toNanos();
-        hosts.forEach(host -> new ReadServices(this, host).serveRenewals());
+        hosts.forEach(host -> new ReadServices(this, host).registerLeaseRenewalHandler());
     }
 
     /** Grants three-hour leases to push consumers, as brokers without lease renewal do. */
@@ -110,21 +110,21 @@ public final class SimulatedGroup {
     }
 
     /** Leases the messages of the next receives, but never sends the responses. */
-    public void loseReceiveResponses(int count) {
-        responsesToLose = count;
+    public void dropReceiveResponses(int count) {
+        receiveResponsesToDrop = count;
     }
 
     /** Ignores the next renewal requests, without responding. */
-    public void loseRenewals(int count) {
-        renewalsToLose = count;
+    public void dropLeaseRenewals(int count) {
+        leaseRenewalsToDrop = count;
     }
 
-    public int renewalRequests() {
-        return renewalRequests;
+    public int leaseRenewalRequestCount() {
+        return leaseRenewalRequestCount;
     }
 
     Optional<Code> nextScriptedSendCode() {
-        return lacksTopics ? Optional.of(Code.TOPIC_NOT_FOUND) : Optional.ofNullable(scriptedSendCodes.poll());
+        return topicsDeleted ? Optional.of(Code.TOPIC_NOT_FOUND) : Optional.ofNullable(scriptedSendCodes.poll());
     }
 
     public SendLog sendLog() {
@@ -138,14 +138,14 @@ public final class SimulatedGroup {
 
     /** Elects a replica; 0 leaves the group without a leader. */
     public void setLeader(int id) {
-        leader = id;
+        leaderId = id;
         term++;
         long now = term;
         for (int each = 1; each <= hosts.size(); each++) {
             LeaderView belief = leaderViews.get(each - 1);
             hosts.get(each - 1).runAfter(each == id ? 0 : cluster.network.latencyMillis(), () -> {
                 if (now > belief.term) {
-                    belief.leader = id;
+                    belief.leaderId = id;
                     belief.term = now;
                 }
             });
@@ -165,16 +165,16 @@ public final class SimulatedGroup {
 
     /** Whether what this replica proposes now is committed. */
     boolean isLeader(int id) {
-        return leader == id && leaderViews.get(id - 1).leader == id;
+        return leaderId == id && leaderViews.get(id - 1).leaderId == id;
     }
 
     boolean considersItselfLeader(int id) {
-        return leaderViews.get(id - 1).leader == id;
+        return leaderViews.get(id - 1).leaderId == id;
     }
 
     /** As the replica knows it. */
     Optional<SimulatedHost> leaderKnownTo(int id) {
-        int known = leaderViews.get(id - 1).leader;
+        int known = leaderViews.get(id - 1).leaderId;
         return known == 0 ? Optional.empty() : Optional.of(hosts.get(known - 1));
     }
 
@@ -183,17 +183,17 @@ public final class SimulatedGroup {
     }
 
     private void registerHandlers(int id, SimulatedHost host) {
-        host.serveUnary(MessagingServiceGrpc.getQueryRouteMethod(), cluster::queryRoute);
-        host.serveUnary(ClusterGrpc.getDescribeClusterMethod(), request -> describeCluster(id));
-        host.serveUnary(
+        host.registerUnaryMethod(MessagingServiceGrpc.getQueryRouteMethod(), cluster::queryRoute);
+        host.registerUnaryMethod(ClusterGrpc.getDescribeClusterMethod(), request -> describeCluster(id));
+        host.registerUnaryMethod(
                 MessagingServiceGrpc.getHeartbeatMethod(),
                 request -> HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
-        host.serveUnary(
+        host.registerUnaryMethod(
                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
                 request -> NotifyClientTerminationResponse.newBuilder()
                         .setStatus(Statuses.OK)
                         .build());
-        host.serve(MessagingServiceGrpc.getTelemetryMethod(), responses -> command -> {
+        host.registerMethod(MessagingServiceGrpc.getTelemetryMethod(), responses -> command -> {
             if (command.hasSettings()) {
                 responses.send(TelemetryCommand.newBuilder()
                         .setStatus(Statuses.OK)
@@ -201,11 +201,12 @@ public final class SimulatedGroup {
                         .build());
             }
         });
-        host.serve(
+        host.registerMethod(
                 MessagingServiceGrpc.getSendMessageMethod(), responses -> new SendService(this, id, host, responses));
-        host.serve(
-                ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> new ProduceService(this, id, host, responses));
-        host.serveUnary(CallsGrpc.getSendTogetherMethod(), this::handleAtomicSend);
+        host.registerMethod(
+                ProduceFetchRpcDescriptors.SERVER_SIDE_PRODUCE_METHOD,
+                responses -> new ProduceService(this, id, host, responses));
+        host.registerUnaryMethod(CallsGrpc.getSendTogetherMethod(), this::handleAtomicSend);
         new ReadServices(this, host).registerHandlers();
     }
 
@@ -224,7 +225,7 @@ public final class SimulatedGroup {
                 .setGroupUuid(ByteString.copyFromUtf8(name))
                 .setTerm(leaderViews.get(id - 1).term)
                 .setBatchVersion(batchVersion)
-                .setLeaderId(leaderViews.get(id - 1).leader);
+                .setLeaderId(leaderViews.get(id - 1).leaderId);
         for (int each = 1; each <= hosts.size(); each++) {
             view.addReplicas(ReplicaView.newBuilder()
                     .setReplicaId(each)

@@ -54,12 +54,12 @@ public final class SimulatedHost {
         this.network = network;
     }
 
-    public <Q, R> void serve(MethodDescriptor<Q, R> method, Service<Q, R> service) {
+    public <Q, R> void registerMethod(MethodDescriptor<Q, R> method, Service<Q, R> service) {
         methods.put(method.getFullMethodName(), new MethodHandler<>(method, service));
     }
 
-    public <Q, R> void serveUnary(MethodDescriptor<Q, R> method, Unary<Q, R> service) {
-        serve(method, responses -> request -> {
+    public <Q, R> void registerUnaryMethod(MethodDescriptor<Q, R> method, Unary<Q, R> service) {
+        registerMethod(method, responses -> request -> {
             responses.send(service.respond(request));
             responses.close(Status.OK);
         });

@@ -17,17 +17,17 @@ public final class StoredLog {
      * @param batch as it came
      * @param indexInBatch of the message there
      */
-    public record Stored(String messageId, String body, CompactBatch batch, int indexInBatch, long offset) {}
+    public record StoredMessage(String messageId, String body, CompactBatch batch, int indexInBatch, long offset) {}
 
     /** Of all topics. Offsets stand for tickets. */
     public static final int TOPIC_ID = 7;
 
     private record LastBatch(long sequence, long baseOffset) {}
 
-    private final Map<String, List<Stored>> messagesByQueue = new HashMap<>();
+    private final Map<String, List<StoredMessage>> messagesByQueue = new HashMap<>();
     private final Map<String, LastBatch> lastBatchByProducer = new HashMap<>();
 
-    public List<Stored> queueMessages(String topic, int queueId) {
+    public List<StoredMessage> queueMessages(String topic, int queueId) {
         return messagesByQueue.computeIfAbsent(topic + "/" + queueId, name -> new ArrayList<>());
     }
 
@@ -39,7 +39,7 @@ public final class StoredLog {
         if (newest != null && batch.sequence() <= newest.sequence) {
             return batch.sequence() == newest.sequence ? newest.baseOffset : -1;
         }
-        List<Stored> queue = queueMessages(topic, batch.queueId());
+        List<StoredMessage> queue = queueMessages(topic, batch.queueId());
         long base = queue.size();
         lastBatchByProducer.put(producer, new LastBatch(batch.sequence(), base));
         ByteBuffer bodies = batch.decompressBodies().orElseThrow();
@@ -47,7 +47,7 @@ public final class StoredLog {
         while (cursor.next()) {
             byte[] body = new byte[cursor.bodyLength()];
             bodies.get(cursor.bodyPosition(), body);
-            queue.add(new Stored(
+            queue.add(new StoredMessage(
                     batch.messageId(cursor.ordinal()), new String(body, UTF_8), batch, cursor.ordinal(), queue.size()));
         }
         return base;

@@ -23,8 +23,8 @@ public final class ServerLog implements SLF4JServiceProvider {
 
     private static final String FILE_PROPERTY = "argosy.test.log";
 
-    private final IMarkerFactory markers = new BasicMarkerFactory();
-    private final MDCAdapter context = new NOPMDCAdapter();
+    private final IMarkerFactory markerFactory = new BasicMarkerFactory();
+    private final MDCAdapter mdcAdapter = new NOPMDCAdapter();
     private PrintStream out = System.err;
 
     @Override
@@ -58,12 +58,12 @@ public final class ServerLog implements SLF4JServiceProvider {
 
     @Override
     public IMarkerFactory getMarkerFactory() {
-        return markers;
+        return markerFactory;
     }
 
     @Override
     public MDCAdapter getMDCAdapter() {
-        return context;
+        return mdcAdapter;
     }
 
     @Override

@@ -48,7 +48,7 @@ final class S3Store implements ObjectStore {
     private final String createOnlyHeaderValue;
     private final S3Client client;
     private final Consumer<String> warningListener;
-    private final AtomicBoolean versioningReported = new AtomicBoolean();
+    private final AtomicBoolean bucketVersioningWarningIssued = new AtomicBoolean();
 
     S3Store(S3Location location, StoreOptions options, Consumer<String> warningListener) throws IOException {
         this.warningListener = warningListener;
@@ -161,7 +161,7 @@ final class S3Store implements ObjectStore {
         try {
             var response = client.deleteObject(
                     request -> request.bucket(location.bucket()).key(location.prefix() + key));
-            if (Boolean.TRUE.equals(response.deleteMarker()) && !versioningReported.getAndSet(true)) {
+            if (Boolean.TRUE.equals(response.deleteMarker()) && !bucketVersioningWarningIssued.getAndSet(true)) {
                 warningListener.accept(
                         "the bucket of " + location + " has versioning, so expired backup objects stay in it"
                                 + " unless it has lifecycle rules for NoncurrentVersionExpiration and ExpiredObjectDeleteMarker");

@@ -34,7 +34,7 @@ public final class S3ProxyServer implements AutoCloseable {
 
     private final Path directory;
     private final Process process;
-    private final Map<String, Optional<String>> replacedProperties = new HashMap<>();
+    private final Map<String, Optional<String>> originalSystemProperties = new HashMap<>();
     private int port;
 
     private S3ProxyServer(Path directory, Process process) {
@@ -131,9 +131,9 @@ public final class S3ProxyServer implements AutoCloseable {
                 "AWS_EC2_METADATA_DISABLED",
                 "true",
                 "AWS_CONFIG_FILE",
-                absentFile(),
+                nonexistentFilePath(),
                 "AWS_SHARED_CREDENTIALS_FILE",
-                absentFile());
+                nonexistentFilePath());
     }
 
     /** Returns the process ID, with which a test can pause the server. */
@@ -144,7 +144,7 @@ public final class S3ProxyServer implements AutoCloseable {
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
-        replacedProperties.forEach((name, value) ->
+        originalSystemProperties.forEach((name, value) ->
                 value.ifPresentOrElse(old -> System.setProperty(name, old), () -> System.clearProperty(name)));
     }
 
@@ -173,14 +173,14 @@ public final class S3ProxyServer implements AutoCloseable {
                         "aws.disableEc2Metadata",
                         "true",
                         "aws.configFile",
-                        absentFile(),
+                        nonexistentFilePath(),
                         "aws.sharedCredentialsFile",
-                        absentFile())
+                        nonexistentFilePath())
                 .forEach((name, value) ->
-                        replacedProperties.put(name, Optional.ofNullable(System.setProperty(name, value))));
+                        originalSystemProperties.put(name, Optional.ofNullable(System.setProperty(name, value))));
     }
 
-    private String absentFile() {
+    private String nonexistentFilePath() {
         return directory.toAbsolutePath().resolve("absent").toString();
     }
 }

@@ -99,7 +99,7 @@ class S3StoreTest extends ObjectStoreContract {
     }
 
     @Test
-    void unsupportedCreateOnlyHeaderNamesTheSetting() throws IOException {
+    void errorForAnUnsupportedCreateOnlyHeaderNamesTheConfigKey() throws IOException {
         byte[] error = "<Error><Code>NotImplemented</Code></Error>".getBytes(StandardCharsets.UTF_8);
         withStub(
                 exchange -> {

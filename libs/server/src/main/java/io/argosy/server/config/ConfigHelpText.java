@@ -15,7 +15,7 @@ public final class ConfigHelpText {
                     .append("=  ")
                     .append(key.description())
                     .append('\n');
-            text.append("      ").append(key.type().allowedValues());
+            text.append("      ").append(key.type().allowedValuesDescription());
             text.append(key.defaultText()
                     .map(value -> value.isEmpty() ? "; default none" : "; default " + value)
                     .orElse("; required"));

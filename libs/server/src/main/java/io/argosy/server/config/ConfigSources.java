@@ -68,7 +68,8 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         ResolvedConfig resolveAll() {
-            file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNamesByAlias.keySet(), this::acceptValue)));
+            file.ifPresent(
+                    yaml -> problems.addAll(yaml.flattenToDottedKeys(currentNamesByAlias.keySet(), this::acceptValue)));
             readEnvironment();
             flags.forEach(this::readFlag);
             Map<ConfigKey<?>, Setting> settings = new LinkedHashMap<>();
@@ -96,7 +97,8 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             Map<String, String> namesByVariable = currentNamesByAlias.keySet().stream()
                     .collect(Collectors.toMap(name -> ConfigKey.envVariable(name), name -> name));
             new TreeMap<>(environment).forEach((variable, text) -> {
-                if (!variable.startsWith(ENV_PREFIX) || InjectedEnvVarDetector.matches(variable, text)) {
+                if (!variable.startsWith(ENV_PREFIX)
+                        || InjectedEnvVarDetector.isServiceDiscoveryVariable(variable, text)) {
                     return;
                 }
                 String name = namesByVariable.get(variable);
@@ -139,7 +141,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             if (key.defaultValue().isEmpty()) {
                 problems.add(
                         "key '" + key.name() + "' must be set, in the file, as " + key.envVariable() + " or with --"
-                                + key.name() + "=... (allowed: " + key.type().allowedValues() + ")");
+                                + key.name() + "=... (allowed: " + key.type().allowedValuesDescription() + ")");
             }
             return key.defaultValue().map(value -> new Setting(value, key.type().write(value), DEFAULT_ORIGIN));
         }
@@ -153,7 +155,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 return Optional.of(new Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
             } catch (IllegalArgumentException e) {
                 problems.add(raw.origin() + ": " + name + ": " + e.getMessage() + " (allowed: "
-                        + key.type().allowedValues() + ")");
+                        + key.type().allowedValuesDescription() + ")");
                 return Optional.empty();
             }
         }

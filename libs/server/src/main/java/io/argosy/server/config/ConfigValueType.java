@@ -22,15 +22,15 @@ import java.util.stream.Collectors;
  * Parses, validates and formats one type of configuration value. Lists are comma-separated, and maps are lists of
  * {@code key=value}. A YAML file may use native lists and maps instead.
  *
- * @param allowedValues a human-readable description of the allowed values, such as {@code 10ms to 10s}
+ * @param allowedValuesDescription a human-readable description of the allowed values, such as {@code 10ms to 10s}
  * @param reader parses a value, or throws an IllegalArgumentException that says what is wrong
  * @param writer formats a value so that {@code reader} accepts it
  */
 public record ConfigValueType<T>(
-        String name, String allowedValues, Function<String, T> reader, Function<T, String> writer) {
+        String name, String allowedValuesDescription, Function<String, T> reader, Function<T, String> writer) {
 
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([a-zA-Z]*)");
-    private static final Map<String, Long> NANOS_BY_UNIT = units(Map.of(
+    private static final Map<String, Long> NANOS_BY_UNIT = sortUnitsBySize(Map.of(
             "us",
             1_000L,
             "ms",
@@ -44,19 +44,19 @@ public record ConfigValueType<T>(
             "d",
             86_400_000_000_000L));
     private static final Map<String, Long> BYTES_BY_UNIT =
-            units(Map.of("B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB", 1L << 40));
+            sortUnitsBySize(Map.of("B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB", 1L << 40));
 
     /**
      * Returns a type for durations such as {@code 50ms}, {@code 1.5s} or {@code 72h}. The units are us, ms, s, m, h and
      * d.
      */
     public static ConfigValueType<Duration> duration(Duration min, Duration max) {
-        return range("duration", min, max, ConfigValueType::readDuration, ConfigValueType::writeDuration);
+        return boundedType("duration", min, max, ConfigValueType::readDuration, ConfigValueType::writeDuration);
     }
 
     /** Returns a type for sizes such as {@code 64MiB}. The units are B, KiB, MiB, GiB and TiB. */
     public static ConfigValueType<Long> bytes(long min, long max) {
-        return range(
+        return boundedType(
                 "size",
                 min,
                 max,
@@ -65,7 +65,7 @@ public record ConfigValueType<T>(
     }
 
     public static ConfigValueType<Integer> integer(int min, int max) {
-        return range("integer", min, max, ConfigValueType::readInteger, v -> Integer.toString(v));
+        return boundedType("integer", min, max, ConfigValueType::readInteger, v -> Integer.toString(v));
     }
 
     public static ConfigValueType<Boolean> bool() {
@@ -133,7 +133,7 @@ public record ConfigValueType<T>(
     public static <T> ConfigValueType<List<T>> listOf(ConfigValueType<T> element) {
         return new ConfigValueType<>(
                 "list of " + element.name,
-                element.allowedValues + ", ...",
+                element.allowedValuesDescription + ", ...",
                 text -> splitOnCommas(text).stream().map(element::read).toList(),
                 values -> values.stream().map(element::write).collect(Collectors.joining(",")));
     }
@@ -142,7 +142,7 @@ public record ConfigValueType<T>(
             ConfigValueType<K> key, ConfigValueType<V> value) {
         return new ConfigValueType<>(
                 "map",
-                key.name + " (" + key.allowedValues + ") = " + value.allowedValues + ", ...",
+                key.name + " (" + key.allowedValuesDescription + ") = " + value.allowedValuesDescription + ", ...",
                 text -> readMap(text, key, value),
                 values -> values.entrySet().stream()
                         .map(e -> key.write(e.getKey()) + "=" + value.write(e.getValue()))
@@ -153,7 +153,7 @@ public record ConfigValueType<T>(
     public static <T> ConfigValueType<Optional<T>> optional(ConfigValueType<T> type) {
         return new ConfigValueType<>(
                 type.name,
-                type.allowedValues,
+                type.allowedValuesDescription,
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(type.read(text)),
                 value -> value.map(type::write).orElse(""));
     }
@@ -172,7 +172,7 @@ public record ConfigValueType<T>(
         return writer.apply(value);
     }
 
-    private static <T extends Comparable<? super T>> ConfigValueType<T> range(
+    private static <T extends Comparable<? super T>> ConfigValueType<T> boundedType(
             String name, T min, T max, Function<String, T> reader, Function<T, String> writer) {
         return new ConfigValueType<>(
                 name,
@@ -266,7 +266,7 @@ public record ConfigValueType<T>(
     }
 
     /** Sorts the units by ascending size, so that formatting can pick the largest that divides a value evenly. */
-    private static Map<String, Long> units(Map<String, Long> units) {
+    private static Map<String, Long> sortUnitsBySize(Map<String, Long> units) {
         Map<String, Long> sorted = new LinkedHashMap<>();
         units.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())

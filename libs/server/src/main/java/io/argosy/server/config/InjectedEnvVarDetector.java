@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
  */
 final class InjectedEnvVarDetector {
 
-    private static final Pattern NAME =
+    private static final Pattern SERVICE_VARIABLE_NAME_PATTERN =
             Pattern.compile(".*_SERVICE_(HOST|PORT(_.*)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?");
-    private static final Pattern ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
+    private static final Pattern SERVICE_ADDRESS_PATTERN = Pattern.compile("(tcp|udp|sctp)://.*");
 
     private InjectedEnvVarDetector() {}
 
@@ -20,8 +20,9 @@ final class InjectedEnvVarDetector {
      * does not always show that, because an Argosy setting may also end in {@code _PORT}. Such a variable counts as
      * injected if its value is a URL.
      */
-    static boolean matches(String name, String value) {
-        return NAME.matcher(name).matches()
-                || (name.endsWith("_PORT") && ADDRESS.matcher(value).matches());
+    static boolean isServiceDiscoveryVariable(String name, String value) {
+        return SERVICE_VARIABLE_NAME_PATTERN.matcher(name).matches()
+                || (name.endsWith("_PORT")
+                        && SERVICE_ADDRESS_PATTERN.matcher(value).matches());
     }
 }

@@ -64,7 +64,7 @@ public final class ResolvedConfig {
     }
 
     /** Returns the file paths that are configured under the keys whose names satisfy the predicate. */
-    public List<Path> paths(Predicate<String> keyName) {
+    public List<Path> filePathsOfMatchingKeys(Predicate<String> keyName) {
         return settings.entrySet().stream()
                 .filter(entry -> keyName.test(entry.getKey().name()))
                 .map(entry -> entry.getValue().value())

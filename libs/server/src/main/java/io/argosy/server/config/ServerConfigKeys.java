@@ -96,13 +96,13 @@ public final class ServerConfigKeys {
      */
     public static List<String> tlsErrors(ResolvedConfig config, List<ListenAddressKeys> listeners) {
         List<String> conflicts = new ArrayList<>();
-        if (isPartlySet(config, List.of(CLIENT_TLS_CERTIFICATE, CLIENT_TLS_KEY))) {
+        if (areOnlySomeFilesConfigured(config, List.of(CLIENT_TLS_CERTIFICATE, CLIENT_TLS_KEY))) {
             conflicts.add(config.conflictMessage(
                     "client.tlsCertificate and client.tlsKey must be set together",
                     CLIENT_TLS_CERTIFICATE,
                     CLIENT_TLS_KEY));
         }
-        if (isPartlySet(config, List.of(PEER_TLS_CERTIFICATE, PEER_TLS_KEY, PEER_TLS_CA))) {
+        if (areOnlySomeFilesConfigured(config, List.of(PEER_TLS_CERTIFICATE, PEER_TLS_KEY, PEER_TLS_CA))) {
             conflicts.add(config.conflictMessage(
                     "peer.tlsCertificate, peer.tlsKey and peer.tlsCa must be set together",
                     PEER_TLS_CERTIFICATE,
@@ -113,7 +113,7 @@ public final class ServerConfigKeys {
         return conflicts;
     }
 
-    private static boolean isPartlySet(ResolvedConfig config, List<ConfigKey<Optional<Path>>> files) {
+    private static boolean areOnlySomeFilesConfigured(ResolvedConfig config, List<ConfigKey<Optional<Path>>> files) {
         long named = files.stream().filter(file -> config.get(file).isPresent()).count();
         return named > 0 && named < files.size();
     }

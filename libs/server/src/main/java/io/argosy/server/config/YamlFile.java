@@ -68,7 +68,8 @@ public final class YamlFile {
      */
     public static YamlFile parse(String label, String text) {
         LoadSettings settings = LoadSettings.builder().setLabel(label).build();
-        return new YamlFile(label, compose(label, text, () -> new Compose(settings).composeString(text)));
+        return new YamlFile(
+                label, runParserTranslatingErrors(label, text, () -> new Compose(settings).composeString(text)));
     }
 
     /**
@@ -83,14 +84,14 @@ public final class YamlFile {
                 .setCodePointLimit(codePointsMax)
                 .setMaxAliasesForCollections(Integer.MAX_VALUE)
                 .build();
-        return compose(label, text, () -> {
+        return runParserTranslatingErrors(label, text, () -> {
             List<Node> roots = new ArrayList<>();
             new Compose(settings).composeAllFromString(text).forEach(roots::add);
             return roots;
         });
     }
 
-    private static <T> T compose(String label, String text, Supplier<T> composer) {
+    private static <T> T runParserTranslatingErrors(String label, String text, Supplier<T> composer) {
         try {
             return composer.get();
         } catch (StackOverflowError e) {
@@ -133,7 +134,7 @@ public final class YamlFile {
     public Map<String, String> valuesByKey(List<String> keys) {
         Map<String, String> texts = new HashMap<>();
         List<String> problems = new ArrayList<>();
-        problems.addAll(flatten(Set.copyOf(keys), (key, raw) -> {
+        problems.addAll(flattenToDottedKeys(Set.copyOf(keys), (key, raw) -> {
             if (keys.contains(key)) {
                 texts.put(key, raw.text());
             } else {
@@ -152,11 +153,11 @@ public final class YamlFile {
      * @param keys the known key names; the whole subtree under a known key is its value
      * @return the structural errors, one line each
      */
-    List<String> flatten(Set<String> keys, BiConsumer<String, ConfigSources.RawValue> values) {
+    List<String> flattenToDottedKeys(Set<String> keys, BiConsumer<String, ConfigSources.RawValue> values) {
         List<String> problems = new ArrayList<>();
         root.ifPresent(node -> {
             if (node instanceof MappingNode mapping) {
-                flatten("", mapping, keys, values, problems);
+                flattenToDottedKeys("", mapping, keys, values, problems);
             } else if (!isNull(node)) {
                 problems.add(location(node) + ": expected 'key: value' lines");
             }
@@ -164,7 +165,7 @@ public final class YamlFile {
         return problems;
     }
 
-    private void flatten(
+    private void flattenToDottedKeys(
             String prefix,
             MappingNode mapping,
             Set<String> keys,
@@ -191,7 +192,7 @@ public final class YamlFile {
                     problems.add(location(value) + ": " + name + ": nested deeper than any value can be");
                 }
             } else if (value instanceof MappingNode inner && isKeyPrefix(name, keys)) {
-                flatten(name + ".", inner, keys, values, problems);
+                flattenToDottedKeys(name + ".", inner, keys, values, problems);
             } else if (isKeyPrefix(name, keys)) {
                 // A section whose keys are all commented out parses as null, which is not an error.
                 if (!isNull(value)) {

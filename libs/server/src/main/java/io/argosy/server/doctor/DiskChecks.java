@@ -108,7 +108,7 @@ public final class DiskChecks {
                                 !RECOMMENDED_FILE_SYSTEMS.contains(mount.type),
                                 "Argosy is not tested on it",
                                 MOVE_DATA_DIRECTORY_HINT))
-                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted));
     }
 
     public SystemCheckResult checkIoScheduler() {
@@ -126,7 +126,7 @@ public final class DiskChecks {
                                 "echo mq-deadline | sudo tee /" + file.orElseThrow());
             }
         }
-        return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
+        return SystemCheckResult.unknown(check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted);
     }
 
     /**
@@ -137,7 +137,7 @@ public final class DiskChecks {
     public SystemCheckResult checkFreeSpace(long logBytesMax, long segmentBytes) {
         String check = "free disk";
         File disk = nearestExistingPath.toFile();
-        Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : bytesIn(directory.toFile());
+        Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : totalSizeBytesOf(directory.toFile());
         if (disk.getTotalSpace() == 0 || used.isEmpty()) {
             return SystemCheckResult.unknown(
                     check, "this user cannot read " + directory, "free space for raft.maxBytes");
@@ -159,13 +159,13 @@ public final class DiskChecks {
      * Returns the total size of a file or directory, or empty if it is unreadable. Files deleted during the scan count
      * as 0.
      */
-    private static Optional<Long> bytesIn(File file) {
+    private static Optional<Long> totalSizeBytesOf(File file) {
         if (!file.isDirectory()) {
             return Optional.of(file.length());
         }
         return Optional.ofNullable(file.listFiles())
                 .map(files -> List.of(files).stream()
-                        .mapToLong(each -> bytesIn(each).orElse(0L))
+                        .mapToLong(each -> totalSizeBytesOf(each).orElse(0L))
                         .sum());
     }
 

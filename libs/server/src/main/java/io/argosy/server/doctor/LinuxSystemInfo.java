@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 public record LinuxSystemInfo(Path root, String procDirectoryName) {
 
-    static final String NOT_REPORTED = "not reported by this system";
+    static final String VALUE_UNAVAILABLE_TEXT = "not reported by this system";
 
     private static final String PROC_SELF = "self";
 
@@ -37,7 +37,7 @@ public record LinuxSystemInfo(Path root, String procDirectoryName) {
      *
      * @param starts command-line fragments, one of which identifies a server process
      */
-    public LinuxSystemInfo ofServer(List<String> starts, Path configFile) {
+    public LinuxSystemInfo ofRunningServerProcess(List<String> starts, Path configFile) {
         return processIds().stream()
                 .map(id -> new LinuxSystemInfo(root, id))
                 .filter(other -> other.isRunning(starts, configFile))
@@ -54,7 +54,7 @@ public record LinuxSystemInfo(Path root, String procDirectoryName) {
 
     private boolean argumentRefersToFile(String word, Path file) {
         try {
-            return Files.isSameFile(root.resolve(processFile("cwd")).resolve(word), file);
+            return Files.isSameFile(root.resolve(procFilePath("cwd")).resolve(word), file);
         } catch (IOException | InvalidPathException e) {
             return false; // Most arguments are not file names.
         }
@@ -64,12 +64,12 @@ public record LinuxSystemInfo(Path root, String procDirectoryName) {
         return !procDirectoryName.equals(PROC_SELF);
     }
 
-    String processFile(String file) {
+    String procFilePath(String file) {
         return "proc/" + procDirectoryName + "/" + file;
     }
 
     List<String> commandLine() {
-        return readText(processFile("cmdline"))
+        return readText(procFilePath("cmdline"))
                 .map(line -> List.of(line.split("\0", -1)))
                 .orElse(List.of());
     }

@@ -32,23 +32,23 @@ public record SystemCheckResult(
     }
 
     /**
-     * Marks this check as a PROBLEM if the condition {@code so} is true, by returning a copy with the given reason and
+     * Marks this check as a PROBLEM if the condition {@code condition} is true, by returning a copy with the given reason and
      * fix. A result that is already a PROBLEM keeps its earlier reason.
      */
-    public SystemCheckResult problemIf(boolean so, String reason, String step) {
-        return escalateIf(so, Verdict.PROBLEM, reason, step);
+    public SystemCheckResult problemIf(boolean condition, String reason, String step) {
+        return withWorseVerdictIf(condition, Verdict.PROBLEM, reason, step);
     }
 
     /**
-     * Marks this check as ADVICE if the condition {@code so} is true, by returning a copy with the given reason and
+     * Marks this check as ADVICE if the condition {@code condition} is true, by returning a copy with the given reason and
      * fix. A result that is already ADVICE or a PROBLEM is returned unchanged.
      */
-    public SystemCheckResult adviceIf(boolean so, String reason, String step) {
-        return escalateIf(so, Verdict.ADVICE, reason, step);
+    public SystemCheckResult adviceIf(boolean condition, String reason, String step) {
+        return withWorseVerdictIf(condition, Verdict.ADVICE, reason, step);
     }
 
-    private SystemCheckResult escalateIf(boolean so, Verdict worse, String reason, String step) {
-        return so && worse.compareTo(verdict) < 0
+    private SystemCheckResult withWorseVerdictIf(boolean condition, Verdict worse, String reason, String step) {
+        return condition && worse.compareTo(verdict) < 0
                 ? new SystemCheckResult(checkName, worse, actualValue, expected, reason, step)
                 : this;
     }

@@ -49,7 +49,7 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
         return systemInfo
                 .readNumber("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
                 .map(value -> judge.apply(value, SystemCheckResult.ok(name, value.toString(), wanted)))
-                .orElseGet(() -> SystemCheckResult.unknown(name, LinuxSystemInfo.NOT_REPORTED, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(name, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted));
     }
 
     private static String sysctlCommand(SystemCheckResult setting, String value) {
@@ -75,7 +75,7 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
     }
 
     private SystemCheckResult checkSwappiness() {
-        boolean hasSwap = memoryInfo("SwapTotal").orElse(1L) > 0;
+        boolean hasSwap = readMeminfoBytes("SwapTotal").orElse(1L) > 0;
         return checkSysctl(
                 "vm.swappiness",
                 "10 or less, or no swap",
@@ -91,10 +91,10 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
             return SystemCheckResult.unknown(check, "no running broker is seen", wanted);
         }
         return systemInfo
-                .readNumber(systemInfo.processFile("status"), "^VmSwap:\\s+(\\d+)")
+                .readNumber(systemInfo.procFilePath("status"), "^VmSwap:\\s+(\\d+)")
                 .map(kib -> SystemCheckResult.ok(check, LinuxSystemInfo.formatSize(kib << 10), wanted)
                         .adviceIf(kib > 0, "a swapped heap causes leader elections", "sudo swapoff -a"))
-                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted));
     }
 
     private SystemCheckResult checkHugePages() {
@@ -107,7 +107,7 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
                                 mode.equals("always"),
                                 "it costs memory and pauses",
                                 "echo madvise | sudo tee /" + TRANSPARENT_HUGE_PAGES_FILE))
-                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted));
     }
 
     /**
@@ -118,7 +118,7 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
             String check, String row, long least, String otherwise, String inUnit, String inLimits) {
         String wanted = least + " or more";
         return systemInfo
-                .findInFile(systemInfo.processFile("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
+                .findInFile(systemInfo.procFilePath("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
                 .map(soft -> SystemCheckResult.ok(
                                 check, soft + (systemInfo.isServerProcess() ? "" : " in this shell"), wanted)
                         .problemIf(
@@ -126,21 +126,22 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
                                 "under load " + otherwise,
                                 inUnit + "=" + least + " in the broker's unit of systemd, or 'USER - " + inLimits + " "
                                         + least + "' in /etc/security/limits.conf"))
-                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted));
     }
 
     private SystemCheckResult checkHeap() {
         String check = "heap";
-        Optional<Long> memory = memoryBytes();
+        Optional<Long> memory = effectiveMemoryLimitBytes();
         if (memory.isEmpty()) {
-            return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, "half of the memory at most");
+            return SystemCheckResult.unknown(
+                    check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, "half of the memory at most");
         }
         String wanted = "half of " + LinuxSystemInfo.formatSize(memory.get()) + " at most";
         return MAX_HEAP_OPTION
                 .matcher(systemInfo.isServerProcess() ? String.join(" ", systemInfo.commandLine()) : javaOptions)
                 .results()
                 .reduce((earlier, later) -> later)
-                .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, unitExponent(flag.group(2)))))
+                .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, sizeSuffixExponent(flag.group(2)))))
                 .map(bytes -> SystemCheckResult.ok(check, LinuxSystemInfo.formatSize(bytes), wanted)
                         .problemIf(
                                 bytes > memory.get() / 2,
@@ -150,18 +151,18 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
                 .orElseGet(() -> SystemCheckResult.ok(check, "as the start script chooses", wanted));
     }
 
-    private static int unitExponent(String unit) {
+    private static int sizeSuffixExponent(String unit) {
         return unit.isEmpty() ? 0 : 1 + "kmg".indexOf(unit.toLowerCase(Locale.ROOT));
     }
 
-    private Optional<Long> memoryInfo(String name) {
+    private Optional<Long> readMeminfoBytes(String name) {
         return systemInfo.readNumber("proc/meminfo", "^" + name + ":\\s+(\\d+)").map(kib -> kib << 10);
     }
 
     /** Returns the smaller of the physical memory and the cgroup limit, computed as in {@code scripts/jvm.sh}. */
-    private Optional<Long> memoryBytes() {
+    private Optional<Long> effectiveMemoryLimitBytes() {
         List<Long> limits = new ArrayList<>();
-        memoryInfo("MemTotal").ifPresent(limits::add);
+        readMeminfoBytes("MemTotal").ifPresent(limits::add);
         addCgroupLimits(limits, "sys/fs/cgroup", "memory.max", "^\\d+::(.*)");
         addCgroupLimits(limits, "sys/fs/cgroup/memory", "memory.limit_in_bytes", "^\\d+:[^:]*\\bmemory\\b[^:]*:(.*)");
         return limits.stream().min(Long::compare);
@@ -170,7 +171,7 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
     private void addCgroupLimits(List<Long> limits, String directory, String file, String groupPattern) {
         StringBuilder group = new StringBuilder(directory);
         for (String part : systemInfo
-                .findInFile(systemInfo.processFile("cgroup"), groupPattern)
+                .findInFile(systemInfo.procFilePath("cgroup"), groupPattern)
                 .orElse("")
                 .split("/", -1)) {
             systemInfo
@@ -194,7 +195,7 @@ public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
         return systemInfo.fileExists("run/systemd/system") && systemInfo.fileExists("proc/1/comm")
                 ? SystemCheckResult.ok(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas ignore a clock that is 5 s off", "sudo timedatectl set-ntp true")
-                : SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
+                : SystemCheckResult.unknown(check, LinuxSystemInfo.VALUE_UNAVAILABLE_TEXT, wanted);
     }
 
     private SystemCheckResult checkListenBacklog() {

@@ -67,9 +67,9 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * Limits the number of forwarded calls in flight. The {@code ByteBudget} serves as a plain counter here, with one
      * unit per call. Topic route lookups have a separate limit, so that long polls cannot block them.
      */
-    private final ByteBudget callPermits = new ByteBudget(IN_FLIGHT_MAX, 0);
+    private final ByteBudget inFlightCallPermits = new ByteBudget(IN_FLIGHT_MAX, 0);
 
-    private final ByteBudget routePermits = new ByteBudget(IN_FLIGHT_MAX, 0);
+    private final ByteBudget inFlightRouteQueryPermits = new ByteBudget(IN_FLIGHT_MAX, 0);
 
     /**
      * Creates a forwarder.
@@ -136,7 +136,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 call.method() == ClientRpcMethod.QUERY_ROUTE || call.method() == ClientRpcMethod.QUERY_ASSIGNMENT;
         return call.connection()
                 .perCallerBudgetOf(
-                        route ? routePermits : callPermits, call.identity().user());
+                        route ? inFlightRouteQueryPermits : inFlightCallPermits,
+                        call.identity().user());
     }
 
     /** Rejects a call after one second, to slow down RocketMQ's Rust clients, which retry after a millisecond. */
@@ -164,7 +165,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
         private final IncomingCall call;
         private final Iterator<Replica> replicas;
-        private final Optional<Runnable> fallback;
+        private final Optional<Runnable> localFallbackHandler;
 
         /**
          * Whether each replica that is tried gets only a fraction of the time left until the call's deadline, so that
@@ -175,12 +176,12 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         ForwardedCall(
                 IncomingCall call,
                 Iterator<Replica> replicas,
-                Optional<Runnable> fallback,
+                Optional<Runnable> localFallbackHandler,
                 boolean splitsDeadlineAcrossReplicas) {
             this.splitsDeadlineAcrossReplicas = splitsDeadlineAcrossReplicas;
             this.call = call;
             this.replicas = replicas;
-            this.fallback = fallback;
+            this.localFallbackHandler = localFallbackHandler;
         }
 
         /** Forwards the call to the broker group's next replica that has not been tried. */
@@ -210,8 +211,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 return;
             }
             permitsOf(call).release(1);
-            if (isSilent && fallback.isPresent()) {
-                fallback.get().run();
+            if (isSilent && localFallbackHandler.isPresent()) {
+                localFallbackHandler.get().run();
             } else if (status.isOk()) {
                 call.complete();
             } else if (answered) {
@@ -286,7 +287,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         }
 
         private ByteBudget responseBudget() {
-            return forwarded.call.responseMemory();
+            return forwarded.call.responseMemoryBudget();
         }
 
         @Override

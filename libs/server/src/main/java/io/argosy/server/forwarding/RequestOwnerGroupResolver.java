@@ -67,20 +67,20 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerGro
                     ? UNKNOWN
                     : ofReceiptHandle(renew.getTopic(), renew.getReceiptHandles(0));
         }
-        Optional<MessageQueue> queue = field(request, "message_queue", MessageQueue.class);
+        Optional<MessageQueue> queue = findProtobufField(request, "message_queue", MessageQueue.class);
         if (queue.isPresent()) {
             return ofQueue(queue.get());
         }
-        Resource topic = field(request, "topic", Resource.class).orElse(Resource.getDefaultInstance());
-        return field(request, "receipt_handle", String.class)
+        Resource topic = findProtobufField(request, "topic", Resource.class).orElse(Resource.getDefaultInstance());
+        return findProtobufField(request, "receipt_handle", String.class)
                 .map(handle -> ofReceiptHandle(topic, handle))
-                .or(() -> field(request, "transaction_id", String.class)
-                        .or(() -> field(request, "recall_handle", String.class))
+                .or(() -> findProtobufField(request, "transaction_id", String.class)
+                        .or(() -> findProtobufField(request, "recall_handle", String.class))
                         .map(handle -> ofPendingMessageHandle(topic, handle)))
                 .orElseGet(() -> ofAnyGroup(topic));
     }
 
-    private static <T> Optional<T> field(Message request, String name, Class<T> type) {
+    private static <T> Optional<T> findProtobufField(Message request, String name, Class<T> type) {
         return Optional.ofNullable(request.getDescriptorForType().findFieldByName(name))
                 .map(request::getField)
                 .filter(type::isInstance)
@@ -113,7 +113,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerGro
     }
 
     /** Returns the broker group that the request refers to, or empty if there is none or it no longer exists. */
-    public Optional<BrokerGroup> referencedGroup(List<BrokerGroup> groups) {
+    public Optional<BrokerGroup> brokerGroupReferencedByRequest(List<BrokerGroup> groups) {
         return groups.stream()
                 .filter(group -> ownerGroupMatcher.test(group.name()))
                 .findFirst();
@@ -125,12 +125,12 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerGro
      * topic, or any other.
      */
     public Optional<BrokerGroup> resolve(RouteSource routes) {
-        List<BrokerGroup> groups = routes.routedGroupNames();
+        List<BrokerGroup> groups = routes.allBrokerGroups();
         if (groups.size() <= 1) {
             return groups.stream().findFirst();
         }
-        return referencedGroup(groups)
-                .or(() -> preferredGroup(routes.placements(topic).stream()
+        return brokerGroupReferencedByRequest(groups)
+                .or(() -> preferredGroup(routes.queuesPerBrokerGroup(topic).stream()
                         .map(TopicQueues::group)
                         .toList()))
                 .or(() -> RouteEncoder.brokerGroupForNewTopic(topic, groups).filter(BrokerGroup::available))

@@ -35,9 +35,9 @@ public final class ByteBudget {
      * The bytes currently reserved by the user or connection that this instance represents. Stays 0 in the instance
      * that represents the overall limit.
      */
-    private final AtomicLong callerBytes = new AtomicLong();
+    private final AtomicLong bytesReservedByCaller = new AtomicLong();
     /** The number of this instance's reservations that wait for free space. Guarded by {@code pool.waiting}. */
-    private int callerWaiters;
+    private int callerPendingReservationCount;
 
     /** The overall memory limit and usage, shared by the budgets of all users and connections. */
     private static final class Pool {
@@ -113,7 +113,7 @@ public final class ByteBudget {
     }
 
     private boolean exceedsPerCallerLimit(long bytes, long usedBytes) {
-        long own = callerBytes.get();
+        long own = bytesReservedByCaller.get();
         long free = pool.bytesMax - usedBytes - bytes;
         long allowed = bytes > SMALL_RESERVATION_BYTES_MAX
                 ? free
@@ -129,7 +129,7 @@ public final class ByteBudget {
      */
     boolean tryReserveAlreadyReceivedBytes(long bytes) {
         long tolerated = pool.bytesMax + pool.bytesMax / 4;
-        if (pool.usedBytes.get() + bytes > tolerated || callerBytes.get() + bytes > tolerated / 2) {
+        if (pool.usedBytes.get() + bytes > tolerated || bytesReservedByCaller.get() + bytes > tolerated / 2) {
             return false;
         }
         forceReserve(bytes);
@@ -151,7 +151,7 @@ public final class ByteBudget {
 
     private void addCallerBytes(long bytes) {
         if (isPerCaller) {
-            callerBytes.addAndGet(bytes);
+            bytesReservedByCaller.addAndGet(bytes);
         }
     }
 
@@ -201,11 +201,11 @@ public final class ByteBudget {
         PendingReservation last = new PendingReservation(bytes, onAdmitted);
         synchronized (pool.waiters) {
             int free = pool.waitersMax - pool.waiters.size();
-            if (free <= 0 || (isPerCaller && callerWaiters >= free)) {
+            if (free <= 0 || (isPerCaller && callerPendingReservationCount >= free)) {
                 return Optional.empty();
             }
             pool.waiters.add(last);
-            callerWaiters++;
+            callerPendingReservationCount++;
             pool.hasWaiters = true;
         }
         admitWaiters(); // Space may have been freed since the caller last checked.
@@ -239,7 +239,7 @@ public final class ByteBudget {
 
         private boolean tryAdmit() {
             boolean fits = tryReserve(bytes);
-            callerWaiters -= fits ? 1 : 0;
+            callerPendingReservationCount -= fits ? 1 : 0;
             return fits;
         }
 
@@ -250,7 +250,7 @@ public final class ByteBudget {
         public boolean cancel() {
             synchronized (pool.waiters) {
                 boolean waited = pool.waiters.remove(this);
-                callerWaiters -= waited ? 1 : 0;
+                callerPendingReservationCount -= waited ? 1 : 0;
                 pool.hasWaiters = !pool.waiters.isEmpty();
                 return waited;
             }

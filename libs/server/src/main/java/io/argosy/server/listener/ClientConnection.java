@@ -30,11 +30,11 @@ public final class ClientConnection {
     /** Maps each server-wide memory limit to the object that tracks this connection's usage of that limit. */
     private final Map<ByteBudget, ByteBudget> connectionBudgetsByServerBudget = new ConcurrentHashMap<>();
 
-    private final UnreadResponseCounter unread;
+    private final UnreadResponseCounter unreadResponseCounter;
     private final @Nullable RequestFlowController flowController;
     private final List<Runnable> closeCallbacks = new ArrayList<>();
     private final Runnable enableLargeFrames;
-    private boolean hasLargeFrames;
+    private boolean largeHttp2FramesEnabled;
     private boolean closed;
     private volatile String address = "";
     private volatile boolean remote = true;
@@ -54,7 +54,7 @@ public final class ClientConnection {
     ClientConnection(ClientLimits limits, @Nullable RequestFlowController flowController, Runnable enableLargeFrames) {
         this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
-        this.unread = new UnreadResponseCounter(limits.unreadResponseStreamBudget());
+        this.unreadResponseCounter = new UnreadResponseCounter(limits.unreadResponseStreamBudget());
         this.flowController = flowController;
         if (flowController != null) {
             connectionBudgetsByServerBudget.put(limits.requestBudget(), flowController.connectionBudget());
@@ -67,10 +67,10 @@ public final class ClientConnection {
      *
      * @param address the client's address as {@code host:port}
      */
-    public static ClientConnection forwarded(ClientLimits limits, String address) {
+    public static ClientConnection forForwardedClient(ClientLimits limits, String address) {
         ClientConnection connection = new ClientConnection(limits, null, () -> {});
         connection.address = address;
-        connection.hasLargeFrames = true; // A forwarded stream needs no memory for large HTTP/2 frames.
+        connection.largeHttp2FramesEnabled = true; // A forwarded stream needs no memory for large HTTP/2 frames.
         return connection;
     }
 
@@ -168,8 +168,8 @@ public final class ClientConnection {
      *
      * @return the call's stream ID, for {@link #resetStream}
      */
-    public int watchRequestSize(RequestSizeListener request) {
-        return flowController == null ? 0 : flowController.watchRequestSize(request);
+    public int registerRequestSizeListener(RequestSizeListener request) {
+        return flowController == null ? 0 : flowController.registerRequestSizeListener(request);
     }
 
     /** Returns whether the connection uses gRPC rather than the remoting protocol. */
@@ -186,7 +186,7 @@ public final class ClientConnection {
     }
 
     public UnreadResponseCounter unreadResponses() {
-        return unread;
+        return unreadResponseCounter;
     }
 
     /**
@@ -215,10 +215,10 @@ public final class ClientConnection {
      * messages, but is {@link #startAbortTimer aborted} if a message stays partly received for too long. Call this only
      * while the stream is starting.
      */
-    public void enableMessageTimeout() {
+    public void enableStreamMessageReceiveTimeout() {
         allowDecompression("");
         if (flowController != null) {
-            flowController.enableMessageTimeout();
+            flowController.enableStreamMessageReceiveTimeout();
         }
     }
 
@@ -237,7 +237,7 @@ public final class ClientConnection {
      * Sets a time limit on a call whose memory does not count against any user's or connection's limit. The call is
      * aborted after the given time, or earlier if the server has too many such calls.
      *
-     * @param stream the stream ID that {@link #watchRequestSize} returned
+     * @param stream the stream ID that {@link #registerRequestSizeListener} returned
      * @return the action that removes the time limit; both it and this method must run on the connection's thread
      */
     public Runnable startAbortTimer(int stream, Duration time) {
@@ -247,7 +247,7 @@ public final class ClientConnection {
     /** Resets a call's stream and discards any data in flight. Does nothing if the call has ended. */
     public void resetStream(int stream) {
         if (flowController != null) {
-            flowController.reset(stream);
+            flowController.resetStream(stream);
         }
     }
 
@@ -274,13 +274,13 @@ public final class ClientConnection {
      * first. If that reservation fails, the frame size stays as it is. Runs on the connection's thread.
      */
     public void enableLargeFramesFor(String caller, int sizeBytes) {
-        if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {
+        if (largeHttp2FramesEnabled || sizeBytes <= RequestFlowController.WINDOW_BYTES) {
             return;
         }
         ByteBudget share = perCallerBudgetOf(limits.largeFrameBudget(), caller);
-        if (share.tryReserve(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX)) {
-            hasLargeFrames = true;
-            onClosed(() -> share.release(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX));
+        if (share.tryReserve(Http2FrameSizeUpgrade.PARTIAL_FRAME_MEMORY_BYTES_MAX)) {
+            largeHttp2FramesEnabled = true;
+            onClosed(() -> share.release(Http2FrameSizeUpgrade.PARTIAL_FRAME_MEMORY_BYTES_MAX));
             enableLargeFrames.run();
         }
     }
@@ -296,7 +296,7 @@ public final class ClientConnection {
         action.run();
     }
 
-    void onReady(@Nullable SocketAddress client, @Nullable SocketAddress here) {
+    void onTransportReady(@Nullable SocketAddress client, @Nullable SocketAddress here) {
         address = client instanceof InetSocketAddress from ? HostPortFormat.format(from) : "";
         remote = isRemote(client, here);
         if (flowController == null) {

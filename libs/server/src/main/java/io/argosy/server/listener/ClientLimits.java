@@ -29,8 +29,8 @@ public final class ClientLimits {
     private final ByteBudget requestBudget;
     private final ByteBudget responseBudget;
     private final ByteBudget unauthenticatedBudget;
-    private final ByteBudget sessionBudget;
-    private final ByteBudget anonymousSessionBudget;
+    private final ByteBudget sessionMemoryBudget;
+    private final ByteBudget anonymousSessionMemoryBudget;
     private final ByteBudget unreadResponseStreamBudget;
     private final ByteBudget largeFrameBudget;
     private final IncompleteRequestLimiter incompleteRequestLimiter = new IncompleteRequestLimiter();
@@ -45,8 +45,8 @@ public final class ClientLimits {
             PerAddressConnectionLimit perAddressLimit) {
         this.requestBudget = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
         this.unauthenticatedBudget = requestBudget.newPerCallerBudget();
-        this.sessionBudget = new ByteBudget(requestBytesMax, 0);
-        this.anonymousSessionBudget = sessionBudget.newPerCallerBudget();
+        this.sessionMemoryBudget = new ByteBudget(requestBytesMax, 0);
+        this.anonymousSessionMemoryBudget = sessionMemoryBudget.newPerCallerBudget();
         this.unreadResponseStreamBudget = new ByteBudget(responseBytesMax, 0);
         this.largeFrameBudget = new ByteBudget(requestBytesMax / 2, 0);
         this.responseBudget = new ByteBudget(responseBytesMax, Integer.MAX_VALUE);
@@ -59,8 +59,8 @@ public final class ClientLimits {
      *
      * @param connectionBytes the heap needed per connection, including the work done for it
      */
-    public static ClientLimits ofProcess(int connectionBytes) {
-        return ofProcess(connectionBytes, 0);
+    public static ClientLimits fromProcessResources(int connectionBytes) {
+        return fromProcessResources(connectionBytes, 0);
     }
 
     /**
@@ -69,7 +69,7 @@ public final class ClientLimits {
      *
      * @param connectionsPerAddress the maximum number of connections per client address, or 0 for no limit
      */
-    public static ClientLimits ofProcess(int connectionBytes, int connectionsPerAddress) {
+    public static ClientLimits fromProcessResources(int connectionBytes, int connectionsPerAddress) {
         long heapBytes = Runtime.getRuntime().maxMemory();
         long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_TO_BUDGET_DIVISOR;
         int connections = (int) Math.min(Integer.MAX_VALUE, heapBytes / connectionBytes);
@@ -108,16 +108,16 @@ public final class ClientLimits {
     }
 
     /** Returns the memory limit for long-lived client state: subscriptions, open streams and waiting fetches. */
-    public ByteBudget sessionBudget() {
-        return sessionBudget;
+    public ByteBudget sessionMemoryBudget() {
+        return sessionMemoryBudget;
     }
 
     /**
      * Returns the memory limit that all anonymous callers share for their waiting fetch requests. It is a part of the
-     * limit for long-lived client state ({@link #sessionBudget}).
+     * limit for long-lived client state ({@link #sessionMemoryBudget}).
      */
-    public ByteBudget anonymousSessionBudget() {
-        return anonymousSessionBudget;
+    public ByteBudget anonymousSessionMemoryBudget() {
+        return anonymousSessionMemoryBudget;
     }
 
     /**
@@ -154,7 +154,7 @@ public final class ClientLimits {
     }
 
     /** Sets the counter that receives the method and the reason from {@link #countRejectedSend}. */
-    public void onRejectedSend(BiConsumer<String, String> counter) {
+    public void setRejectedSendCounter(BiConsumer<String, String> counter) {
         rejectedSendCounter = counter;
     }
 

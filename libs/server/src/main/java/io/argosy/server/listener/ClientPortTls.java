@@ -155,14 +155,15 @@ public final class ClientPortTls {
             }
             return new ActiveCertificate(
                     ssl.build(),
-                    earliestTime(content, ClientPortTls::expiryTime),
-                    earliestTime(content, ClientPortTls::renewalTime));
+                    earliestTimeInCertificateChain(content, ClientPortTls::expiryTime),
+                    earliestTimeInCertificateChain(content, ClientPortTls::renewalTime));
         } catch (GeneralSecurityException e) {
             throw new SSLException(e.getMessage(), e);
         }
     }
 
-    private static Instant earliestTime(PemFiles.Content content, Function<X509Certificate, Instant> time) {
+    private static Instant earliestTimeInCertificateChain(
+            PemFiles.Content content, Function<X509Certificate, Instant> time) {
         return content.chain().stream().map(time).min(Instant::compareTo).orElseThrow();
     }
 

@@ -114,12 +114,12 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             ConnectionLimit connections = limits.connections();
             TrackedConnection come = new TrackedConnection(channel.channel(), grpcHandler.connection());
             tracked = come;
-            frameSizeUpgrade = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
-            rejectionReason = rejection(channel.channel(), come);
+            frameSizeUpgrade = Http2FrameSizeUpgrade.prepareConnection(channel.channel(), grpcHandler);
+            rejectionReason = admitOrReturnRejectionReason(channel.channel(), come);
             connections.countCompletedLimitCheck();
             if (rejectionReason.isEmpty()) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.onConnectionClosed(come));
-            } else if (connections.maySendRejection(channel.channel().remoteAddress())) {
+            } else if (connections.tryKeepOpenToSendRejection(channel.channel().remoteAddress())) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.onRejectionSent());
                 closeLater(channel);
             } else {
@@ -127,7 +127,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             }
         }
 
-        private Optional<String> rejection(Channel channel, TrackedConnection tracked) {
+        private Optional<String> admitOrReturnRejectionReason(Channel channel, TrackedConnection tracked) {
             PerAddressConnectionLimit addresses = limits.perAddressLimit();
             SocketAddress from = channel.remoteAddress();
             if (!addresses.tryOpen(from)) {
@@ -151,7 +151,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                 if (encrypted && nonGrpcProtocol.isPresent()) {
                     channel.pipeline().addAfter(channel.name(), null, new ClientHelloInspector(way));
                 } else {
-                    accept(channel, way.newHandler(grpcHandler));
+                    installNextHandler(channel, way.newHandler(grpcHandler));
                 }
             }
         }
@@ -178,7 +178,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                 pipeline.removeLast();
             }
             ClientConnection connection = new ClientConnection(limits, null, () -> {});
-            connection.onReady(
+            connection.onTransportReady(
                     channel.channel().remoteAddress(), channel.channel().localAddress());
             NonGrpcProtocol.Handler handler = nonGrpcProtocol.orElseThrow().handler(connection, reason);
             if (tracked != null) {
@@ -206,7 +206,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             @Override
             protected void onLookupComplete(ChannelHandlerContext channel, Future<Boolean> namesProtocols) {
                 if (Boolean.TRUE.equals(namesProtocols.getNow())) {
-                    accept(channel, grpcNegotiator.newHandler(grpcHandler));
+                    installNextHandler(channel, grpcNegotiator.newHandler(grpcHandler));
                 } else {
                     ClientConnection connection = switchToRemoting(channel, Optional.empty());
                     SslHandler tls = serverTls.context().newHandler(channel.alloc());

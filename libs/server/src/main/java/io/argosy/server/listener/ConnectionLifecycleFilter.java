@@ -40,7 +40,7 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
                         isServer,
                         isServer || !tls.requestsClientCerts());
             }
-            connection.onReady(
+            connection.onTransportReady(
                     attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
         }
         return attributes;

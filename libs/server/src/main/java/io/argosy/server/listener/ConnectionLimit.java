@@ -45,7 +45,7 @@ final class ConnectionLimit {
     private final FileDescriptorCounter descriptors;
     private final LongSupplier nanoClock;
     private final AtomicLong completedLimitChecks = new AtomicLong();
-    private final AtomicInteger pendingRejections = new AtomicInteger();
+    private final AtomicInteger rejectedConnectionsStillOpen = new AtomicInteger();
 
     /** The addresses whose last rejected connection was closed without an error message. Guarded by the set itself. */
     private final Set<Object> silentlyRejectedHosts = new HashSet<>();
@@ -93,7 +93,8 @@ final class ConnectionLimit {
         if (nowNanos - lastDescriptorCountNanos >= DESCRIPTOR_COUNT_INTERVAL_NANOS) {
             lastDescriptorCountNanos = nowNanos;
             long max = descriptors.max();
-            long others = Math.max(0, descriptors.openCount() - connections.size() - pendingRejections.get());
+            long others =
+                    Math.max(0, descriptors.openCount() - connections.size() - rejectedConnectionsStillOpen.get());
             descriptorBasedConnectionsMax = (int) Math.max(0, Math.min(Integer.MAX_VALUE, max - max / 10 - others));
         }
         return Math.min(memoryBasedConnectionsMax, descriptorBasedConnectionsMax);
@@ -127,7 +128,7 @@ final class ConnectionLimit {
      */
     synchronized void closeExcessConnections() {
         int max = max();
-        connections.scan(nanoClock.getAsLong());
+        connections.updateIdleTimes(nanoClock.getAsLong());
         List<IdleConnectionTracker.Connection> tooMany = connections.removeLongestIdle(connections.size() - max);
         tooMany.forEach(IdleConnectionTracker.Connection::disconnect);
         evictionsSinceLastLog += tooMany.size();
@@ -163,7 +164,7 @@ final class ConnectionLimit {
      * connection is closed without a message. If the client comes back, it is told the reason. The two treatments then
      * alternate.
      */
-    boolean maySendRejection(SocketAddress client) {
+    boolean tryKeepOpenToSendRejection(SocketAddress client) {
         synchronized (silentlyRejectedHosts) {
             Object machine = client instanceof InetSocketAddress address ? address.getAddress() : client;
             if (!silentlyRejectedHosts.remove(machine)) {
@@ -174,16 +175,16 @@ final class ConnectionLimit {
                 return false;
             }
         }
-        if (pendingRejections.incrementAndGet()
+        if (rejectedConnectionsStillOpen.incrementAndGet()
                 <= Math.max(1, descriptors.max() / DESCRIPTORS_FOR_REJECTIONS_DIVISOR)) {
             return true;
         }
-        pendingRejections.decrementAndGet();
+        rejectedConnectionsStillOpen.decrementAndGet();
         return false;
     }
 
     void onRejectionSent() {
-        pendingRejections.decrementAndGet();
+        rejectedConnectionsStillOpen.decrementAndGet();
     }
 
     /** Returns the error message for a rejected client. */

@@ -31,7 +31,7 @@ public final class DecompressionRateLimiter {
      * For each user or anonymous connection, the time by which the rate limit would have allowed all bytes that it has
      * decompressed so far. If that time is in the future, the caller has exceeded the limit.
      */
-    private final Map<Object, Long> refillNanosByCaller = new ConcurrentHashMap<>();
+    private final Map<Object, Long> quotaRefilledAtNanosByCaller = new ConcurrentHashMap<>();
 
     public DecompressionRateLimiter(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
@@ -44,27 +44,28 @@ public final class DecompressionRateLimiter {
      * @return {@link Long#MAX_VALUE} unless the caller has exceeded its rate
      */
     public long allowedBytes(String user, ClientConnection connection, long requestBytes) {
-        Long paid = refillNanosByCaller.get(user.isEmpty() ? connection : user);
+        Long paid = quotaRefilledAtNanosByCaller.get(user.isEmpty() ? connection : user);
         return paid != null && throttleNanos(paid, nanoClock.getAsLong()) > 0
-                ? exemptBytes(requestBytes)
+                ? bytesExemptFromRateLimit(requestBytes)
                 : Long.MAX_VALUE;
     }
 
     /** Counts a request's decompressed size against the caller's rate limit. */
-    public void charge(String user, ClientConnection connection, long requestBytes, long expandedBytes) {
-        long chargedBytes = expandedBytes - exemptBytes(requestBytes);
+    public void recordDecompressedBytes(
+            String user, ClientConnection connection, long requestBytes, long expandedBytes) {
+        long chargedBytes = expandedBytes - bytesExemptFromRateLimit(requestBytes);
         if (chargedBytes <= 0) {
             return;
         }
         long nowNanos = nanoClock.getAsLong();
         long costNanos = (long) ((double) chargedBytes / BYTES_PER_SECOND * SECOND_NANOS);
-        boolean newConnection = user.isEmpty() && !refillNanosByCaller.containsKey(connection);
-        refillNanosByCaller.compute(user.isEmpty() ? connection : user, (caller, paid) -> {
+        boolean newConnection = user.isEmpty() && !quotaRefilledAtNanosByCaller.containsKey(connection);
+        quotaRefilledAtNanosByCaller.compute(user.isEmpty() ? connection : user, (caller, paid) -> {
             long debt = paid == null ? -SECOND_NANOS : throttleNanos(paid, nowNanos);
             return nowNanos + Math.min(SECOND_NANOS, debt + costNanos);
         });
         if (newConnection) {
-            connection.onClosed(() -> refillNanosByCaller.remove(connection));
+            connection.onClosed(() -> quotaRefilledAtNanosByCaller.remove(connection));
         }
     }
 
@@ -78,7 +79,7 @@ public final class DecompressionRateLimiter {
         return debt > SECOND_NANOS ? 0 : Math.max(-SECOND_NANOS, debt);
     }
 
-    private static long exemptBytes(long requestBytes) {
+    private static long bytesExemptFromRateLimit(long requestBytes) {
         return Math.max(EXEMPT_BYTES_MIN, EXEMPT_COMPRESSION_RATIO * requestBytes);
     }
 }

@@ -25,20 +25,20 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
 
     private static final String GZIP = "gzip";
     private static final Metadata.Key<String> ENCODING_HEADER = ClientHeaders.headerKey("grpc-encoding");
-    private static final Context.Key<CallerSlot> SLOT = Context.key("argosy-gzip-caller");
+    private static final Context.Key<CallerHolder> CALLER_CONTEXT_KEY = Context.key("argosy-gzip-caller");
     private static final ServerStreamTracer NO_OP_TRACER = new ServerStreamTracer() {};
 
     private final DecompressionRateLimiter rateLimiter = new DecompressionRateLimiter(System::nanoTime);
 
     private record Caller(String user, ClientConnection connection) {}
 
-    private static final class CallerSlot extends ServerStreamTracer {
+    private static final class CallerHolder extends ServerStreamTracer {
 
         volatile Optional<Caller> admittedCaller = Optional.empty();
 
         @Override
         public Context filterContext(Context context) {
-            return context.withValue(SLOT, this);
+            return context.withValue(CALLER_CONTEXT_KEY, this);
         }
     }
 
@@ -53,7 +53,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
      * instead: that of the user, or of the connection if the user is empty. Call this only while the call is starting.
      */
     static void liftSizeLimit(String user, ClientConnection connection) {
-        CallerSlot slot = SLOT.get();
+        CallerHolder slot = CALLER_CONTEXT_KEY.get();
         if (slot != null) {
             slot.admittedCaller = Optional.of(new Caller(user, connection));
         }
@@ -61,7 +61,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        return GZIP.equals(headers.get(ENCODING_HEADER)) ? new CallerSlot() : NO_OP_TRACER;
+        return GZIP.equals(headers.get(ENCODING_HEADER)) ? new CallerHolder() : NO_OP_TRACER;
     }
 
     @Override
@@ -96,7 +96,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
             if (bytesMax == 0) {
-                caller = Optional.ofNullable(SLOT.get())
+                caller = Optional.ofNullable(CALLER_CONTEXT_KEY.get())
                         .flatMap(slot -> slot.admittedCaller)
                         .orElse(null);
                 bytesMax = caller == null
@@ -123,7 +123,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
         @Override
         public void close() throws IOException {
             if (caller != null) {
-                rateLimiter.charge(caller.user, caller.connection, compressedBytes, decompressedBytes);
+                rateLimiter.recordDecompressedBytes(caller.user, caller.connection, compressedBytes, decompressedBytes);
                 caller = null;
             }
             in.close();

@@ -63,7 +63,7 @@ final class IdleConnectionTracker {
     }
 
     /** Scans all connections and updates their idle times. */
-    void scan(long nowNanos) {
+    void updateIdleTimes(long nowNanos) {
         activityByConnection.forEach((connection, use) -> {
             if (!use.isIdle(connection)) {
                 use.lastCallId = connection.lastCallId();

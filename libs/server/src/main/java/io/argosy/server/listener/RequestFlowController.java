@@ -46,19 +46,19 @@ final class RequestFlowController implements Http2LocalFlowController {
 
     private final Http2ConnectionHandler handler;
     private final Http2Connection connection;
-    private final Http2LocalFlowController flow;
+    private final Http2LocalFlowController http2FlowController;
 
     /**
      * The key under which each HTTP/2 stream stores its flow-control state. The type of that state changes when the
      * first data frame arrives:
      * <ul>
-     *   <li>A unary call registered with {@link #watchRequestSize} goes from a {@link RequestSizeListener} to a
+     *   <li>A unary call registered with {@link #registerRequestSizeListener} goes from a {@link RequestSizeListener} to a
      *       {@link PartialRequest}.
      *   <li>Any other call starts with null, {@link #SIZE_LIMITED_STREAM_TAG}, {@link #TIME_LIMITED_STREAM_TAG} or the user's {@link ByteBudget}. It
      *       then gets a {@link StreamMessageMemoryTracker}.
      * </ul>
      */
-    private final Http2Connection.PropertyKey key;
+    private final Http2Connection.PropertyKey streamStateKey;
 
     /** The key under which an HTTP/2 stream stores the action that cancels its timeout for receiving a request. */
     private final Http2Connection.PropertyKey abortTimerKey;
@@ -75,15 +75,15 @@ final class RequestFlowController implements Http2LocalFlowController {
          * The number of bytes of the request that have not arrived yet. It is negative if the client has sent more than
          * the length in its gRPC message header.
          */
-        long missingBytes;
+        long bytesNotYetReceived;
         /** Whether the client may send the whole request, rather than only the initial HTTP/2 flow-control window. */
         boolean admitted;
 
         int withheldWindowBytes;
 
-        PartialRequest(RequestSizeListener request, long missingBytes) {
+        PartialRequest(RequestSizeListener request, long bytesNotYetReceived) {
             this.request = request;
-            this.missingBytes = missingBytes;
+            this.bytesNotYetReceived = bytesNotYetReceived;
         }
     }
 
@@ -101,8 +101,8 @@ final class RequestFlowController implements Http2LocalFlowController {
         this.connectionBudget = limits.requestBudget().newPerCallerBudget();
         this.handler = handler;
         this.connection = handler.connection();
-        this.flow = connection.local().flowController();
-        this.key = connection.newKey();
+        this.http2FlowController = connection.local().flowController();
+        this.streamStateKey = connection.newKey();
         this.abortTimerKey = connection.newKey();
     }
 
@@ -112,7 +112,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         handler.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                if (stream.getProperty(flowController.key) instanceof StreamMessageMemoryTracker messages) {
+                if (stream.getProperty(flowController.streamStateKey) instanceof StreamMessageMemoryTracker messages) {
                     messages.closed();
                 }
                 if (stream.getProperty(flowController.abortTimerKey) instanceof Runnable endProbation) {
@@ -133,13 +133,13 @@ final class RequestFlowController implements Http2LocalFlowController {
 
     /** Enlarges the connection-level flow-control window. Call this once the HTTP/2 handshake is complete. */
     void enlargeConnectionWindow() throws Http2Exception {
-        flow.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
+        http2FlowController.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
     }
 
     /** Registers the listener for the unary call that is starting, and returns that call's HTTP/2 stream ID. */
-    int watchRequestSize(RequestSizeListener request) {
+    int registerRequestSizeListener(RequestSizeListener request) {
         Http2Stream stream = newestStream();
-        stream.setProperty(key, request);
+        stream.setProperty(streamStateKey, request);
         return stream.id();
     }
 
@@ -148,13 +148,13 @@ final class RequestFlowController implements Http2LocalFlowController {
      * flow-control window.
      */
     void limitMessageSizeAndLifetime(Duration lifetime) {
-        newestStream().setProperty(key, SIZE_LIMITED_STREAM_TAG);
+        newestStream().setProperty(streamStateKey, SIZE_LIMITED_STREAM_TAG);
         var unused = startAbortTimer(newestStream(), lifetime);
     }
 
     /** Counts the partly received messages of the call that is starting against the given user's memory limit. */
     void chargeMemoryTo(ByteBudget share) {
-        newestStream().setProperty(key, share);
+        newestStream().setProperty(streamStateKey, share);
     }
 
     /** Implements {@link ClientConnection#startAbortTimer}. */
@@ -162,9 +162,9 @@ final class RequestFlowController implements Http2LocalFlowController {
         return startAbortTimer(connection.stream(stream), time);
     }
 
-    /** Implements {@link ClientConnection#enableMessageTimeout} for the call that is starting. */
-    void enableMessageTimeout() {
-        newestStream().setProperty(key, TIME_LIMITED_STREAM_TAG);
+    /** Implements {@link ClientConnection#enableStreamMessageReceiveTimeout} for the call that is starting. */
+    void enableStreamMessageReceiveTimeout() {
+        newestStream().setProperty(streamStateKey, TIME_LIMITED_STREAM_TAG);
     }
 
     private Runnable startAbortTimer(Http2Stream stream, Duration time) {
@@ -190,7 +190,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         });
     }
 
-    void reset(int stream) {
+    void resetStream(int stream) {
         ChannelHandlerContext current = context();
         current.executor().execute(() -> {
             if (connection.stream(stream) != null) {
@@ -206,8 +206,8 @@ final class RequestFlowController implements Http2LocalFlowController {
      * {@link #limitMessageSizeAndLifetime} has restricted.
      */
     void enlargeFlowWindow(int windowBytes) throws Http2Exception {
-        if (newestStream().getProperty(key) != SIZE_LIMITED_STREAM_TAG) {
-            flow.incrementWindowSize(newestStream(), windowBytes - WINDOW_BYTES);
+        if (newestStream().getProperty(streamStateKey) != SIZE_LIMITED_STREAM_TAG) {
+            http2FlowController.incrementWindowSize(newestStream(), windowBytes - WINDOW_BYTES);
         }
     }
 
@@ -226,15 +226,15 @@ final class RequestFlowController implements Http2LocalFlowController {
     @Override
     public void receiveFlowControlledFrame(@Nullable Http2Stream stream, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
-        flow.receiveFlowControlledFrame(stream, data, padding, endOfStream);
+        http2FlowController.receiveFlowControlledFrame(stream, data, padding, endOfStream);
         if (stream == null || !data.isReadable()) {
             return;
         }
-        Object known = stream.getProperty(key);
+        Object known = stream.getProperty(streamStateKey);
         if (known instanceof PartialRequest arriving) {
             onData(arriving, data.readableBytes());
         } else if (known instanceof StreamMessageMemoryTracker messages) {
-            messages.read(data);
+            messages.onDataReceived(data);
         } else if (known instanceof RequestSizeListener request) {
             onFirstFrame(stream, request, data, endOfStream);
         } else {
@@ -243,8 +243,8 @@ final class RequestFlowController implements Http2LocalFlowController {
                     known == SIZE_LIMITED_STREAM_TAG ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
                     context().executor(),
                     new CountedStream(stream, known));
-            stream.setProperty(key, messages);
-            messages.read(data);
+            stream.setProperty(streamStateKey, messages);
+            messages.onDataReceived(data);
         }
     }
 
@@ -255,10 +255,11 @@ final class RequestFlowController implements Http2LocalFlowController {
                 ? ClientListenerFactory.REQUEST_BYTES_MAX
                 : (int) Math.min(Integer.MAX_VALUE, data.getUnsignedInt(data.readerIndex() + 1));
         PartialRequest arriving = new PartialRequest(request, (long) MESSAGE_HEADER_BYTES + sizeBytes);
-        stream.setProperty(key, arriving);
+        stream.setProperty(streamStateKey, arriving);
         arriving.admitted = endOfStream || sizeBytes <= ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX;
         if (!endOfStream) {
-            request.onSizeAnnounced(sizeBytes, arriving.admitted ? () -> {} : () -> admit(stream, arriving, sizeBytes));
+            request.onSizeAnnounced(
+                    sizeBytes, arriving.admitted ? () -> {} : () -> admitRequest(stream, arriving, sizeBytes));
             onData(arriving, data.readableBytes());
         }
     }
@@ -268,9 +269,9 @@ final class RequestFlowController implements Http2LocalFlowController {
      * message header. gRPC would otherwise read a second request of any size, for which no memory is reserved.
      */
     private static void onData(PartialRequest arriving, int bytes) {
-        boolean wasWithin = arriving.missingBytes >= 0;
-        arriving.missingBytes -= bytes;
-        if (wasWithin && arriving.missingBytes < 0) {
+        boolean wasWithin = arriving.bytesNotYetReceived >= 0;
+        arriving.bytesNotYetReceived -= bytes;
+        if (wasWithin && arriving.bytesNotYetReceived < 0) {
             arriving.admitted = false;
             arriving.request.onExcessData();
         }
@@ -287,7 +288,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
 
         @Override
-        public Optional<Runnable> startTimeLimit() {
+        public Optional<Runnable> startMessageReceiveTimer() {
             if (limitKind == TIME_LIMITED_STREAM_TAG) {
                 return Optional.of(startAbortTimer(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_TIMEOUT));
             }
@@ -298,7 +299,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         public void resume(int withheldBytes) {
             ChannelHandlerContext current = context();
             try {
-                if (withheldBytes > 0 && flow.consumeBytes(stream, withheldBytes)) {
+                if (withheldBytes > 0 && http2FlowController.consumeBytes(stream, withheldBytes)) {
                     current.flush();
                 }
             } catch (Http2Exception e) {
@@ -312,10 +313,10 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
     }
 
-    private void admit(Http2Stream stream, PartialRequest arriving, int sizeBytes) {
+    private void admitRequest(Http2Stream stream, PartialRequest arriving, int sizeBytes) {
         ChannelHandlerContext current = context();
         if (!current.executor().inEventLoop()) {
-            current.executor().execute(() -> admit(stream, arriving, sizeBytes));
+            current.executor().execute(() -> admitRequest(stream, arriving, sizeBytes));
             return;
         }
         arriving.admitted = true;
@@ -325,8 +326,8 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
         try {
             // Open the window for the whole request, so that the client needs no further window updates.
-            flow.incrementWindowSize(stream, sizeBytes);
-            flow.consumeBytes(stream, arriving.withheldWindowBytes);
+            http2FlowController.incrementWindowSize(stream, sizeBytes);
+            http2FlowController.consumeBytes(stream, arriving.withheldWindowBytes);
             current.flush();
         } catch (Http2Exception e) {
             current.fireExceptionCaught(e);
@@ -335,7 +336,7 @@ final class RequestFlowController implements Http2LocalFlowController {
 
     @Override
     public boolean consumeBytes(@Nullable Http2Stream stream, int bytes) throws Http2Exception {
-        Object known = stream == null ? null : stream.getProperty(key);
+        Object known = stream == null ? null : stream.getProperty(streamStateKey);
         if (known instanceof PartialRequest arriving && !arriving.admitted) {
             arriving.withheldWindowBytes += bytes;
             return false;
@@ -343,7 +344,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         if (known instanceof StreamMessageMemoryTracker messages && !messages.onConsumed(bytes)) {
             return false;
         }
-        return flow.consumeBytes(stream, bytes);
+        return http2FlowController.consumeBytes(stream, bytes);
     }
 
     // ---- Methods that only delegate to Netty's flow controller ----
@@ -351,42 +352,42 @@ final class RequestFlowController implements Http2LocalFlowController {
     @Override
     public void channelHandlerContext(ChannelHandlerContext newContext) throws Http2Exception {
         context = newContext;
-        flow.channelHandlerContext(newContext);
+        http2FlowController.channelHandlerContext(newContext);
     }
 
     @Override
     public Http2LocalFlowController frameWriter(Http2FrameWriter writer) {
-        flow.frameWriter(writer);
+        http2FlowController.frameWriter(writer);
         return this;
     }
 
     @Override
     public int unconsumedBytes(Http2Stream stream) {
-        return flow.unconsumedBytes(stream);
+        return http2FlowController.unconsumedBytes(stream);
     }
 
     @Override
     public int initialWindowSize(Http2Stream stream) {
-        return flow.initialWindowSize(stream);
+        return http2FlowController.initialWindowSize(stream);
     }
 
     @Override
     public void initialWindowSize(int bytes) throws Http2Exception {
-        flow.initialWindowSize(bytes);
+        http2FlowController.initialWindowSize(bytes);
     }
 
     @Override
     public int initialWindowSize() {
-        return flow.initialWindowSize();
+        return http2FlowController.initialWindowSize();
     }
 
     @Override
     public int windowSize(Http2Stream stream) {
-        return flow.windowSize(stream);
+        return http2FlowController.windowSize(stream);
     }
 
     @Override
     public void incrementWindowSize(Http2Stream stream, int bytes) throws Http2Exception {
-        flow.incrementWindowSize(stream, bytes);
+        http2FlowController.incrementWindowSize(stream, bytes);
     }
 }

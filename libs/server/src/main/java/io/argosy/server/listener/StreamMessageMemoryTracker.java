@@ -26,7 +26,7 @@ final class StreamMessageMemoryTracker {
      * The number of bytes read so far of the current gRPC message's 5-byte header. The message length from that header
      * is accumulated in {@code messageLength}.
      */
-    private int headerBytes;
+    private int headerBytesRead;
 
     private int messageLength;
     /** The number of bytes of the current gRPC message that have not arrived yet. */
@@ -54,7 +54,7 @@ final class StreamMessageMemoryTracker {
          * Starts the time limit for receiving the remainder of a partly received message, and returns the action that
          * cancels that limit. Returns empty if this stream has no time limit.
          */
-        Optional<Runnable> startTimeLimit();
+        Optional<Runnable> startMessageReceiveTimer();
     }
 
     /**
@@ -73,7 +73,7 @@ final class StreamMessageMemoryTracker {
      * Scans newly received bytes of the stream for gRPC message boundaries. Reserves memory when a message is left
      * incomplete, and releases it when the message is complete.
      */
-    void read(ByteBuf data) {
+    void onDataReceived(ByteBuf data) {
         int at = data.readerIndex();
         int end = data.writerIndex();
         while (at < end && !closed) {
@@ -90,10 +90,10 @@ final class StreamMessageMemoryTracker {
             at++;
             // Bytes 2 to 5 of a gRPC message header are the length. The first byte is the compression flag, and is
             // skipped.
-            messageLength = headerBytes == 0 ? 0 : messageLength << 8 | next;
-            headerBytes++;
-            if (headerBytes == HEADER_BYTES) {
-                headerBytes = 0;
+            messageLength = headerBytesRead == 0 ? 0 : messageLength << 8 | next;
+            headerBytesRead++;
+            if (headerBytesRead == HEADER_BYTES) {
+                headerBytesRead = 0;
                 remainingBytes = messageLength & 0xffff_ffffL;
                 if (remainingBytes > end - at) {
                     onMessageStart(remainingBytes);
@@ -104,7 +104,7 @@ final class StreamMessageMemoryTracker {
 
     private void onMessageStart(long bytes) {
         boolean unsolicited = bytes <= ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX;
-        cancelAbortTimer = streamControl.startTimeLimit();
+        cancelAbortTimer = streamControl.startMessageReceiveTimer();
         if (unsolicited && cancelAbortTimer.isPresent()) {
             // A small message that must arrive within a time limit gets no memory reservation. Such messages may come
             // from unauthenticated callers, who could otherwise use up the memory for small requests.

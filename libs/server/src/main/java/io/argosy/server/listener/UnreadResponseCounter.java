@@ -15,7 +15,7 @@ public final class UnreadResponseCounter {
      * Every connection may have this many unread responses, even if the server's memory for unread responses is used
      * up. Slow clients therefore cannot make the calls of other clients fail.
      */
-    private static final int GUARANTEED_RESPONSES = 16;
+    private static final int UNREAD_RESPONSES_ALWAYS_ALLOWED = 16;
 
     /** The server-wide limit on the memory of HTTP/2 streams whose call has ended but whose response is unread. */
     private final ByteBudget serverBudget;
@@ -41,6 +41,6 @@ public final class UnreadResponseCounter {
      * body, because a body would be one more unread response.
      */
     public boolean isOverLimit() {
-        return unreadResponsesOnConnection.get() > GUARANTEED_RESPONSES && serverBudget.isFull();
+        return unreadResponsesOnConnection.get() > UNREAD_RESPONSES_ALWAYS_ALLOWED && serverBudget.isFull();
     }
 }

@@ -41,7 +41,7 @@ public final class SecretRedactor {
         StringBuilder kept = new StringBuilder(text.length());
         int at = 0;
         while (at < text.length()) {
-            int length = secretLength(text, at);
+            int length = lengthOfSecretAt(text, at);
             if (length == 0) {
                 kept.append(text.charAt(at++));
             } else {
@@ -57,7 +57,7 @@ public final class SecretRedactor {
     }
 
     /** Returns the length of the secret that starts at the given position, or 0 if none does. */
-    private int secretLength(String text, int at) {
+    private int lengthOfSecretAt(String text, int at) {
         String prefix = text.substring(at, Math.min(text.length(), at + SECRET_CHARS_MIN));
         for (String secret : secretsByPrefix.getOrDefault(prefix, List.of())) {
             if (text.startsWith(secret, at)) {

@@ -23,7 +23,7 @@ public final class HttpServerFactory {
      * set them. They are read when the first HTTP server starts and apply to the whole process. Values set by the user
      * take precedence.
      */
-    private static final Map<String, Integer> LIMITS = Map.of(
+    private static final Map<String, Integer> LIMITS_BY_SYSTEM_PROPERTY = Map.of(
             "jdk.httpserver.maxConnections", CONNECTIONS_MAX,
             "sun.net.httpserver.idleInterval", IDLE_SECONDS_MAX,
             "sun.net.httpserver.maxReqTime", IDLE_SECONDS_MAX);
@@ -38,7 +38,8 @@ public final class HttpServerFactory {
      * @throws IOException if the address cannot be bound
      */
     public static HttpServer bind(InetSocketAddress listen, String name) throws IOException {
-        LIMITS.forEach((key, value) -> System.getProperties().putIfAbsent(key, Integer.toString(value)));
+        LIMITS_BY_SYSTEM_PROPERTY.forEach(
+                (key, value) -> System.getProperties().putIfAbsent(key, Integer.toString(value)));
         HttpServer http = HttpServer.create(listen, 0);
 
         // Allow one thread per connection, so that a slow client does not block the others.

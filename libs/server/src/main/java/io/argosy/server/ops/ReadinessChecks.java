@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 public final class ReadinessChecks {
 
     private final CopyOnWriteArrayList<Check> checks = new CopyOnWriteArrayList<>();
-    private final CopyOnWriteArrayList<Check> infoChecks = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Check> informationalChecks = new CopyOnWriteArrayList<>();
     private volatile Optional<String> notServingReason = Optional.of("starting");
 
     /**
@@ -27,7 +27,7 @@ public final class ReadinessChecks {
 
     /** Adds text to the readiness response. Unlike {@link #addCheck}, it does not affect readiness. */
     public void addInfoCheck(String name, Supplier<Optional<String>> note) {
-        infoChecks.add(new Check(name, note));
+        informationalChecks.add(new Check(name, note));
     }
 
     /** From now on, the process is ready whenever all registered checks pass. */
@@ -44,7 +44,7 @@ public final class ReadinessChecks {
     public Map<String, String> problems() {
         Map<String, String> problems = new LinkedHashMap<>();
         notServingReason.ifPresent(reason -> problems.put("process", reason));
-        evaluate(checks, problems);
+        collectCheckMessages(checks, problems);
         return problems;
     }
 
@@ -54,11 +54,11 @@ public final class ReadinessChecks {
      */
     public Map<String, String> infoMessages() {
         Map<String, String> responses = new LinkedHashMap<>();
-        evaluate(infoChecks, responses);
+        collectCheckMessages(informationalChecks, responses);
         return responses;
     }
 
-    private static void evaluate(Iterable<Check> asked, Map<String, String> responses) {
+    private static void collectCheckMessages(Iterable<Check> asked, Map<String, String> responses) {
         for (Check check : asked) {
             check.problem().get().ifPresent(text -> responses.put(check.name(), text));
         }

@@ -14,7 +14,7 @@ public final class ComponentLifecycle implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ComponentLifecycle.class);
 
-    private final Deque<Part> parts = new ArrayDeque<>();
+    private final Deque<Component> parts = new ArrayDeque<>();
 
     /** Runs a startup function, and stops the components it has already started if it throws. */
     public static <T> T start(Function<ComponentLifecycle, T> whole) {
@@ -35,14 +35,14 @@ public final class ComponentLifecycle implements AutoCloseable {
 
     /** Registers a stop action, which runs before those registered earlier. */
     public synchronized void onStop(String name, AutoCloseable stop) {
-        parts.push(new Part(name, stop));
+        parts.push(new Component(name, stop));
     }
 
     /** Stops all registered components. A second call does nothing. */
     @Override
     public synchronized void close() {
         while (!parts.isEmpty()) {
-            Part part = parts.pop();
+            Component part = parts.pop();
             try {
                 part.stop().close();
             } catch (Exception e) {
@@ -51,5 +51,5 @@ public final class ComponentLifecycle implements AutoCloseable {
         }
     }
 
-    private record Part(String name, AutoCloseable stop) {}
+    private record Component(String name, AutoCloseable stop) {}
 }

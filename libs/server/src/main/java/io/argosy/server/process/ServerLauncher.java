@@ -66,7 +66,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
          * Returns the problems with this machine's system settings, one line each. They are reported apart from
          * configuration warnings, because {@code --check} may run on a different machine than the server.
          */
-        default List<String> machineProblems() {
+        default List<String> systemSettingProblems() {
             return List.of();
         }
 
@@ -74,7 +74,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
          * Returns whether the server may have been started on this machine before. If so, the configuration errors from
          * {@code setupErrors()} are only warnings.
          */
-        default boolean mayHaveRunBefore() {
+        default boolean serverMayHaveStartedBefore() {
             return true;
         }
     }
@@ -127,7 +127,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
             ResolvedConfig config = arguments.load(keys, environment);
             Starter starter = starterFactory.apply(config);
             List<String> mistakes = starter.setupErrors();
-            if (!mistakes.isEmpty() && !starter.mayHaveRunBefore()) {
+            if (!mistakes.isEmpty() && !starter.serverMayHaveStartedBefore()) {
                 throw new ConfigException(mistakes);
             }
             if (arguments.checkOnly()) {
@@ -135,7 +135,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
                 List<String> warnings = Stream.concat(mistakes.stream(), starter.warnings().stream())
                         .toList();
                 warnings.forEach(warning -> err.println("warning: " + warning));
-                starter.machineProblems().forEach(problem -> err.println("this machine: " + problem));
+                starter.systemSettingProblems().forEach(problem -> err.println("this machine: " + problem));
                 out.println(
                         warnings.isEmpty()
                                 ? "configuration is fine"

@@ -27,7 +27,7 @@ public final class EndTransactionHandler {
      * The maximum size of a transaction commit or rollback that a name server forwards together with its signature. The
      * broker needs the signed bytes to verify that signature, and they must fit into gRPC headers.
      */
-    private static final int RELAYED_BYTES_MAX = 3000;
+    private static final int RELAYED_SIGNED_REQUEST_BYTES_MAX = 3000;
 
     private static final int COMMIT = 8;
 
@@ -85,7 +85,8 @@ public final class EndTransactionHandler {
                 .setTransactionId(group.isEmpty() ? "" : RecallHandleCodec.encode(group, topicId, 0, ticket, messageId))
                 .setResolution(decision == COMMIT ? TransactionResolution.COMMIT : TransactionResolution.ROLLBACK)
                 .build();
-        String clientId = request.clientId(RemotingClientState.PRODUCER_PREFIX + request.stringField("producerGroup"));
+        String clientId =
+                request.clientId(RemotingClientState.PRODUCER_GROUP_PREFIX + request.stringField("producerGroup"));
         request.callGrpcMethod(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
             if (response.getStatus().getCode() != Code.OK) {
                 log.debug(
@@ -103,7 +104,7 @@ public final class EndTransactionHandler {
      */
     static boolean isRelayedWithSignature(RemotingFrame frame) {
         return RequestCode.END_TRANSACTION.matches(frame)
-                && frame.retainedBytes() + frame.body().size() <= RELAYED_BYTES_MAX;
+                && frame.retainedBytes() + frame.body().size() <= RELAYED_SIGNED_REQUEST_BYTES_MAX;
     }
 
     /**

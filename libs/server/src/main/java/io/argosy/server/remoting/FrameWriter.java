@@ -23,12 +23,12 @@ final class FrameWriter {
      */
     static final int BUFFER_BYTES = 16 << 10;
 
-    private record Pending(RemotingFrame frame, Runnable onWritten) {}
+    private record PendingFrame(RemotingFrame frame, Runnable onWritten) {}
 
     private final ChannelHandlerContext channel;
 
     // Guarded by this.
-    private List<Pending> pending = new ArrayList<>();
+    private List<PendingFrame> pending = new ArrayList<>();
     private long pendingBytes;
     private boolean flushScheduled;
 
@@ -46,7 +46,7 @@ final class FrameWriter {
         boolean schedule;
         boolean large;
         synchronized (this) {
-            pending.add(new Pending(frame, onWritten));
+            pending.add(new PendingFrame(frame, onWritten));
             pendingBytes += frame.body().size() + frame.remark().length();
             large = pendingBytes >= BUFFER_BYTES;
             schedule = !flushScheduled;
@@ -69,7 +69,7 @@ final class FrameWriter {
 
     /** Writes the pending frames to the socket. Must run on the connection's thread. */
     void flush() {
-        List<Pending> frames;
+        List<PendingFrame> frames;
         synchronized (this) {
             if (pending.isEmpty()) {
                 return;
@@ -88,12 +88,12 @@ final class FrameWriter {
      * Copies frames into one buffer, starting at index {@code first}, until the buffer is full, and writes it to the
      * channel. Returns the index of the first frame that was not written.
      */
-    private int writeBuffer(List<Pending> frames, int first) {
+    private int writeBuffer(List<PendingFrame> frames, int first) {
         ByteBuf buffer = channel.alloc().ioBuffer();
         List<Runnable> onWritten = new ArrayList<>();
         int next = first;
         while (next < frames.size() && buffer.readableBytes() < BUFFER_BYTES) {
-            Pending pending = frames.get(next++);
+            PendingFrame pending = frames.get(next++);
             onWritten.add(pending.onWritten);
             buffer.writeBytes(pending.frame.encodePrefixAndHeader());
             if (pending.frame.body().size() >= BUFFER_BYTES) {

@@ -23,12 +23,12 @@ public interface RemotingAccessControl {
     static RemotingAccessControl forNameServer(BooleanSupplier accessOn) {
         return new RemotingAccessControl() {
             @Override
-            public boolean authorizesRoutes() {
+            public boolean routeQueriesRequirePermission() {
                 return accessOn.getAsBoolean();
             }
 
             @Override
-            public AuthenticationResult identify(
+            public AuthenticationResult authenticate(
                     String accessKey, ByteString signed, String signature, boolean operator) {
                 return AuthenticationResult.NONE;
             }
@@ -52,7 +52,7 @@ public interface RemotingAccessControl {
      * @param operator whether the request is administrative, so that the key is checked even while access control is
      *     off
      */
-    AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator);
+    AuthenticationResult authenticate(String accessKey, ByteString signed, String signature, boolean operator);
 
     /**
      * Returns the reason to reject a client because it connects from another machine, or empty if the client is
@@ -66,7 +66,7 @@ public interface RemotingAccessControl {
     }
 
     /** Returns whether clients get only the routes of topics for which they have a permission. */
-    default boolean authorizesRoutes() {
+    default boolean routeQueriesRequirePermission() {
         return false;
     }
 

@@ -8,7 +8,7 @@ package io.argosy.server.remoting;
 public interface RemotingClientState {
 
     /** The prefix that distinguishes a producer group from a consumer group of the same name. */
-    String PRODUCER_PREFIX = "producer:";
+    String PRODUCER_GROUP_PREFIX = "producer:";
 
     /**
      * Returns the client ID under which the server acts for one of this client's producer groups or consumer groups.
@@ -20,7 +20,7 @@ public interface RemotingClientState {
      * Returns whether the client has registered a producer or consumer group. Its connection then counts as in use even
      * while it has no requests in flight.
      */
-    default boolean hasSessions() {
+    default boolean hasRegisteredProducerOrConsumer() {
         return false;
     }
 

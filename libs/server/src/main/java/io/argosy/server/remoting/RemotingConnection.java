@@ -85,7 +85,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** The actions that answer long-polling requests early during a graceful close. */
     private final Set<Runnable> closeActions = ConcurrentHashMap.newKeySet();
 
-    private final AtomicInteger requestIds = new AtomicInteger();
+    private final AtomicInteger requestIdCounter = new AtomicInteger();
     private final AtomicInteger inFlightRequests = new AtomicInteger();
     private final AtomicLong retainedBytes = new AtomicLong();
     private final AtomicInteger frameCount = new AtomicInteger();
@@ -96,18 +96,18 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private long lastFrameNanos;
     private long reservedBytes;
     /** The budget in which space is reserved for the large frame that is arriving, if any. */
-    private Optional<ByteBudget> frameMemory = Optional.empty();
+    private Optional<ByteBudget> incomingFrameMemoryBudget = Optional.empty();
     /** The user of the most recent validly signed request, or empty if there has been none. */
     private volatile String verifiedUser = "";
 
     private boolean awaitsMemory;
-    private int writabilityChanges;
+    private int writabilityChangeCount;
     private Optional<ByteBudget.PendingReservation> pendingReservation = Optional.empty();
-    private int rejectedCode;
+    private int rejectionResponseCode;
     private String rejectionReason = "";
-    private long skippedBytes;
+    private long bytesLeftToSkip;
     /** The reader that is skipping an oversized frame header, or empty if no such header is arriving. */
-    private Optional<OversizedHeaderReader> oversized = Optional.empty();
+    private Optional<OversizedHeaderReader> oversizedHeaderReader = Optional.empty();
 
     /** Present once a graceful close has begun. Volatile because other threads read it too. */
     private volatile Optional<ChannelPromise> closePromise = Optional.empty();
@@ -180,23 +180,23 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     @Override
     protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
-        if (oversized.isPresent()) {
-            skipHeader(oversized.get(), in);
+        if (oversizedHeaderReader.isPresent()) {
+            skipHeader(oversizedHeaderReader.get(), in);
             return;
         }
-        if (skippedBytes > 0) {
-            int now = (int) Math.min(skippedBytes, in.readableBytes());
+        if (bytesLeftToSkip > 0) {
+            int now = (int) Math.min(bytesLeftToSkip, in.readableBytes());
             in.skipBytes(now);
-            skippedBytes -= now;
+            bytesLeftToSkip -= now;
             return;
         }
-        if (in.readableBytes() < RemotingFrame.PREFIX_BYTES || awaitsMemory) {
+        if (in.readableBytes() < RemotingFrame.LENGTH_PREFIX_BYTES || awaitsMemory) {
             return;
         }
         int begin = in.readerIndex();
         long frameBytes = Integer.BYTES + (long) in.getInt(begin);
         int second = in.getInt(begin + Integer.BYTES);
-        int headBytes = RemotingFrame.PREFIX_BYTES + RemotingFrame.headerBytes(second);
+        int headBytes = RemotingFrame.LENGTH_PREFIX_BYTES + RemotingFrame.headerBytes(second);
         if (headBytes > frameBytes) {
             log.debug("closing a connection that sends invalid frames address={}", connection.address());
             closeImmediately();
@@ -209,30 +209,32 @@ public final class RemotingConnection extends ByteToMessageDecoder
                     "the request header has " + headBytes + " bytes, at most " + HEADER_BYTES_MAX
                             + " are allowed; the properties, tag and keys of a message can have "
                             + RemotingAttributeRules.BYTES_MAX + " bytes");
-            oversized = Optional.of(new OversizedHeaderReader(second));
-            skippedBytes = frameBytes - headBytes;
-            in.skipBytes(RemotingFrame.PREFIX_BYTES);
+            oversizedHeaderReader = Optional.of(new OversizedHeaderReader(second));
+            bytesLeftToSkip = frameBytes - headBytes;
+            in.skipBytes(RemotingFrame.LENGTH_PREFIX_BYTES);
             return;
         }
-        if (rejectedCode == 0 && !reserveFrameMemory(frameBytes)) {
+        if (rejectionResponseCode == 0 && !reserveFrameMemory(frameBytes)) {
             return;
         }
-        if (in.readableBytes() < (rejectedCode == 0 ? frameBytes : headBytes)) {
+        if (in.readableBytes() < (rejectionResponseCode == 0 ? frameBytes : headBytes)) {
             return;
         }
         RemotingFrame frame;
         try {
             frame = RemotingFrame.decode(
-                    second, in.nioBuffer(begin + RemotingFrame.PREFIX_BYTES, headBytes - RemotingFrame.PREFIX_BYTES));
+                    second,
+                    in.nioBuffer(
+                            begin + RemotingFrame.LENGTH_PREFIX_BYTES, headBytes - RemotingFrame.LENGTH_PREFIX_BYTES));
         } catch (IllegalArgumentException e) {
             closeOnMalformedFrame(in, e);
             return;
         }
         lastFrameNanos = System.nanoTime();
         frameCount.incrementAndGet();
-        if (rejectedCode != 0) {
+        if (rejectionResponseCode != 0) {
             in.skipBytes(headBytes);
-            skippedBytes = frameBytes - headBytes;
+            bytesLeftToSkip = frameBytes - headBytes;
             sendRejection(frame);
             return;
         }
@@ -264,7 +266,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
             closeOnMalformedFrame(in, e);
             return;
         }
-        oversized = Optional.empty();
+        oversizedHeaderReader = Optional.empty();
         lastFrameNanos = System.nanoTime();
         frameCount.incrementAndGet();
         sendRejection(frame);
@@ -277,8 +279,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     private void sendRejection(RemotingFrame frame) {
-        int code = rejectedCode;
-        rejectedCode = 0;
+        int code = rejectionResponseCode;
+        rejectionResponseCode = 0;
         if (!frame.isResponse()) {
             startRequest(frame).respond(code, rejectionReason);
         }
@@ -306,7 +308,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         ByteBudget share = isUnauthenticated()
                 ? connection.limits().unauthenticatedBudget()
                 : connection.perCallerBudgetOf(connection.limits().requestBudget(), user());
-        frameMemory = Optional.of(share);
+        incomingFrameMemoryBudget = Optional.of(share);
         if (share.tryReserve(frameBytes)) {
             recordMemoryReservation(frameBytes);
             return true;
@@ -320,11 +322,11 @@ public final class RemotingConnection extends ByteToMessageDecoder
                 if (pendingReservation
                         .filter(ByteBudget.PendingReservation::cancel)
                         .isPresent()) {
-                    rejectNoMemory();
+                    rejectForLackOfMemory();
                 }
             });
         } else {
-            context().executor().execute(this::rejectNoMemory);
+            context().executor().execute(this::rejectForLackOfMemory);
         }
         return false;
     }
@@ -374,14 +376,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
         }
     }
 
-    private void rejectNoMemory() {
+    private void rejectForLackOfMemory() {
         pendingReservation = Optional.empty();
         reject(RemotingResponseCode.BUSY, "the broker's request memory is full and nothing was done, send again");
         resumeReading();
     }
 
     private void reject(int code, String reason) {
-        rejectedCode = code;
+        rejectionResponseCode = code;
         rejectionReason = reason;
     }
 
@@ -396,7 +398,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     private void releaseMemory() {
-        frameMemory.ifPresent(share -> share.release(reservedBytes));
+        incomingFrameMemoryBudget.ifPresent(share -> share.release(reservedBytes));
         reservedBytes = 0;
     }
 
@@ -463,7 +465,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * @param answered receives the response on the connection's thread, or an error if none arrives in time
      */
     public void sendRequest(int code, Map<String, String> fields, ByteString body, Consumer<RemotingFrame> answered) {
-        int opaque = requestIds.incrementAndGet();
+        int opaque = requestIdCounter.incrementAndGet();
         responseCallbacks.put(opaque, answered);
         writeWithMemoryAccounting(RemotingFrame.request(code, opaque, false, fields, body));
         RemotingFrame silence = RemotingFrame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
@@ -476,7 +478,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     public void sendOneWay(int code, Map<String, String> fields, ByteString body) {
-        writeWithMemoryAccounting(RemotingFrame.request(code, requestIds.incrementAndGet(), true, fields, body));
+        writeWithMemoryAccounting(RemotingFrame.request(code, requestIdCounter.incrementAndGet(), true, fields, body));
     }
 
     private void write(RemotingFrame frame, Runnable written) {
@@ -495,11 +497,11 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext channel) {
-        int change = ++writabilityChanges;
+        int change = ++writabilityChangeCount;
         readIfPossible();
         if (!channel.channel().isWritable()) {
             schedule(SLOW_READER_TIMEOUT_NANOS, () -> {
-                if (writabilityChanges == change) {
+                if (writabilityChangeCount == change) {
                     closeImmediately();
                 }
             });
@@ -517,14 +519,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     /** Returns whether the server can send the client a request now, without buffering it in memory. */
     public boolean isWritable() {
-        return context().channel().isWritable() && !responseMemory().isFull();
+        return context().channel().isWritable() && !responseMemoryBudget().isFull();
     }
 
     /**
      * Returns the object through which this connection's user reserves memory for responses, within the server-wide
      * limit. May be called on any thread.
      */
-    public ByteBudget responseMemory() {
+    public ByteBudget responseMemoryBudget() {
         return connection.limits().responseBudget().forUser(user());
     }
 
@@ -533,7 +535,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * until it has been written to the socket.
      */
     private void writeWithMemoryAccounting(RemotingFrame frame) {
-        ByteBudget responses = responseMemory();
+        ByteBudget responses = responseMemoryBudget();
         int bytes = frame.body().size();
         responses.forceReserve(bytes);
         write(frame, () -> responses.release(bytes));
@@ -558,7 +560,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      *
      * @return a handle that unregisters the action
      */
-    public Runnable onClosing(Runnable action) {
+    public Runnable addGracefulCloseListener(Runnable action) {
         closeActions.add(action);
         if (isClosing()) {
             action.run();
@@ -622,7 +624,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     @Override
     public boolean hasCalls() {
-        return inFlightRequests.get() > 0 || state.hasSessions();
+        return inFlightRequests.get() > 0 || state.hasRegisteredProducerOrConsumer();
     }
 
     /**

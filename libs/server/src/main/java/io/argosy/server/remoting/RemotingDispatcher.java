@@ -58,7 +58,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     public record BrokerExtension(
             String group,
             Map<RequestCode, Consumer<RemotingRequest>> handlers,
-            Function<RemotingConnection, RemotingClientState> clientStates,
+            Function<RemotingConnection, RemotingClientState> clientStateFactory,
             Supplier<ServerServiceDefinition> adminService,
             Supplier<Optional<String>> notReadyReason) {}
 
@@ -96,7 +96,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     }
 
     RemotingClientState newClientState(RemotingConnection connection) {
-        return broker.map(own -> own.clientStates.apply(connection)).orElse(group -> connection.anonymousClientId());
+        return broker.map(own -> own.clientStateFactory.apply(connection))
+                .orElse(group -> connection.anonymousClientId());
     }
 
     boolean isNameServer() {
@@ -117,13 +118,13 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
                 && request.frame.body().isEmpty()) {
             // Delay the route request instead of rejecting it. A route lookup is a client's first request, and a new
             // cluster starts accepting remoting clients within moments.
-            request.connection.schedule(STARTUP_WAIT_NANOS, () -> dispatchIfOpen(request));
+            request.connection.schedule(STARTUP_WAIT_NANOS, () -> dispatchIfServerReady(request));
         } else {
-            dispatchIfOpen(request);
+            dispatchIfServerReady(request);
         }
     }
 
-    private void dispatchIfOpen(RemotingRequest request) {
+    private void dispatchIfServerReady(RemotingRequest request) {
         Optional<String> closed = notReadyReason();
         if (closed.isPresent()) {
             request.respond(RemotingResponseCode.ERROR, "remoting clients are not accepted yet: " + closed.get());
@@ -154,7 +155,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
 
     /** Returns whether access control is enabled, either enforcing permissions or only logging violations. */
     boolean isAccessControlOn() {
-        return dependencies.accessControl.authorizesRoutes();
+        return dependencies.accessControl.routeQueriesRequirePermission();
     }
 
     @SuppressWarnings("unchecked") // All services of the port have bytes as requests and responses.

@@ -43,7 +43,7 @@ public record RemotingFrame(
     static final int SERVER_VERSION = 479;
 
     /** The size of the two numbers that begin a frame: its length and the length of its header. */
-    static final int PREFIX_BYTES = 8;
+    static final int LENGTH_PREFIX_BYTES = 8;
 
     /** The fixed-length part of a binary header, including the lengths of the remark and of the named fields. */
     private static final int BINARY_HEADER_FIXED_BYTES = 21;
@@ -57,7 +57,7 @@ public record RemotingFrame(
      * The full names of the header fields that compact send and reply requests abbreviate to one letter. Index 0 is the
      * field {@code a}, index 1 is {@code b}, and so on.
      */
-    private static final List<String> FULL_FIELD_NAMES_BY_LETTER = List.of(
+    private static final List<String> FULL_FIELD_NAMES_BY_DEAD_LETTER = List.of(
             "producerGroup",
             "topic",
             "defaultTopic",
@@ -77,7 +77,7 @@ public record RemotingFrame(
      * Returns the header fields under their full names. Compact send and reply requests abbreviate each name to one
      * letter, and those names are expanded.
      */
-    Map<String, String> fieldsByFullName() {
+    Map<String, String> headerFieldsWithExpandedNames() {
         if (!RequestCode.isSend(this) || RequestCode.SEND.matches(this) || RequestCode.REPLY.matches(this)) {
             return fields;
         }
@@ -85,7 +85,9 @@ public record RemotingFrame(
         fields.forEach((name, value) -> {
             int at = name.length() == 1 ? name.charAt(0) - 'a' : -1;
             named.put(
-                    at >= 0 && at < FULL_FIELD_NAMES_BY_LETTER.size() ? FULL_FIELD_NAMES_BY_LETTER.get(at) : name,
+                    at >= 0 && at < FULL_FIELD_NAMES_BY_DEAD_LETTER.size()
+                            ? FULL_FIELD_NAMES_BY_DEAD_LETTER.get(at)
+                            : name,
                     value);
         });
         return named;
@@ -111,7 +113,7 @@ public record RemotingFrame(
     }
 
     /** Returns a copy without the body and error text, and with only the header fields in {@code names}. */
-    RemotingFrame withoutContent(Set<String> names) {
+    RemotingFrame withOnlyHeaderFields(Set<String> names) {
         Map<String, String> kept = new HashMap<>(fields);
         kept.keySet().retainAll(names);
         return new RemotingFrame(hasBinaryHeader, code, language, version, opaque, flag, "", kept, ByteString.EMPTY);
@@ -126,25 +128,25 @@ public record RemotingFrame(
     }
 
     /** Extracts the header length from the second 32-bit word of a frame. */
-    public static int headerBytes(int second) {
-        return second & HEADER_LENGTH_MASK;
+    public static int headerBytes(int headerLengthWord) {
+        return headerLengthWord & HEADER_LENGTH_MASK;
     }
 
     /** Returns whether a frame's second 32-bit word announces a binary header instead of a JSON header. */
-    static boolean isBinary(int second) {
-        return second >>> 24 == 1;
+    static boolean isBinary(int headerLengthWord) {
+        return headerLengthWord >>> 24 == 1;
     }
 
     /**
      * Decodes a frame's header, and returns the frame with an empty body.
      *
-     * @param second the frame's second 32-bit word, which holds the header's format and length
+     * @param headerLengthWord the frame's second 32-bit word, which holds the header's format and length
      * @throws IllegalArgumentException if the header is malformed
      */
-    public static RemotingFrame decode(int second, ByteBuffer header) {
-        int form = second >>> 24;
+    public static RemotingFrame decode(int headerLengthWord, ByteBuffer header) {
+        int form = headerLengthWord >>> 24;
         try {
-            if (isBinary(second)) {
+            if (isBinary(headerLengthWord)) {
                 // Copy the whole header out of the network buffer at once, which is cheaper than one copy for each
                 // field.
                 byte[] bytes = new byte[header.remaining()];
@@ -212,7 +214,7 @@ public record RemotingFrame(
     /** Encodes everything that precedes the body: the frame length, the header length and the header. */
     public byte[] encodePrefixAndHeader() {
         byte[] header = hasBinaryHeader ? encodeBinary() : encodeJson().getBytes(UTF_8);
-        return ByteBuffer.allocate(PREFIX_BYTES + header.length)
+        return ByteBuffer.allocate(LENGTH_PREFIX_BYTES + header.length)
                 .putInt(Integer.BYTES + header.length + body.size())
                 .putInt((hasBinaryHeader ? 1 << 24 : 0) | header.length)
                 .put(header)

@@ -33,18 +33,18 @@ public final class RemotingRequest {
      * The maximum size of a request's JSON body. It leaves room for large heartbeats, which take about 300 bytes for
      * each topic of each consumer group.
      */
-    public static final int TEXT_BYTES_MAX = 512 << 10;
+    public static final int JSON_BODY_BYTES_MAX = 512 << 10;
 
     /**
      * The special response that tells RocketMQ's C++ client that looking up a committed offset has failed. The client
      * then retries in its next rebalance. An error code would not work, because the client takes any error or timeout
      * to mean "no offset is committed".
      */
-    private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
+    private static final Map<String, String> CPP_CLIENT_OFFSET_FAILURE_FIELDS = Map.of("offset", "-2");
 
     private static final String HAS_NAMESPACE_FIELD = "nsd";
-    private static final String NAMESPACE = "ns";
-    private static final Set<String> NAMESPACE_FIELDS = Set.of(HAS_NAMESPACE_FIELD, NAMESPACE);
+    private static final String NAMESPACE_FIELD = "ns";
+    private static final Set<String> NAMESPACE_FIELDS = Set.of(HAS_NAMESPACE_FIELD, NAMESPACE_FIELD);
 
     public final RemotingConnection connection;
     public final RemotingFrame frame;
@@ -80,7 +80,7 @@ public final class RemotingRequest {
     private volatile Consumer<String> onDenied = reason -> respond(RemotingResponseCode.NO_PERMISSION, reason);
 
     /** Whether an in-process gRPC call has responded. The metrics have then counted its rejection already. */
-    private volatile boolean callResponded;
+    private volatile boolean inProcessGrpcCallResponded;
 
     private volatile boolean cancelled;
     private volatile Runnable cancelAction = () -> {};
@@ -89,7 +89,7 @@ public final class RemotingRequest {
         this.connection = connection;
         this.frame = frame;
         this.retainedBytes = frame.retainedBytes();
-        this.fields = frame.fieldsByFullName();
+        this.fields = frame.headerFieldsWithExpandedNames();
     }
 
     // ---- Reading the request's header fields ----
@@ -131,9 +131,9 @@ public final class RemotingRequest {
     }
 
     public RemotingJson body() {
-        if (frame.body().size() > TEXT_BYTES_MAX) {
+        if (frame.body().size() > JSON_BODY_BYTES_MAX) {
             throw RemotingResponseCode.invalidRequestError("the body has "
-                    + frame.body().size() + " bytes; " + TEXT_BYTES_MAX + " are allowed in this request");
+                    + frame.body().size() + " bytes; " + JSON_BODY_BYTES_MAX + " are allowed in this request");
         }
         try {
             return RemotingJson.parse(frame.body().toStringUtf8());
@@ -147,7 +147,7 @@ public final class RemotingRequest {
      * clients prefix topic and group names with the namespace instead.
      */
     public String namespace() {
-        return booleanField(HAS_NAMESPACE_FIELD) ? stringFieldOr(NAMESPACE, "") : "";
+        return booleanField(HAS_NAMESPACE_FIELD) ? stringFieldOr(NAMESPACE_FIELD, "") : "";
     }
 
     /** Returns a topic or group name that the client sent, qualified with the client's namespace where one applies. */
@@ -160,7 +160,7 @@ public final class RemotingRequest {
      * groups. Otherwise returns an empty string.
      */
     public String isolatedNamespace() {
-        return connection.dispatcher().namespaces().isolated(namespace());
+        return connection.dispatcher().namespaces().namespaceIfIsolated(namespace());
     }
 
     /**
@@ -181,7 +181,7 @@ public final class RemotingRequest {
         return connection.dispatcher().grpcHeaders(this, clientId);
     }
 
-    public static Resource resource(String name) {
+    public static Resource toGrpcResource(String name) {
         return Resource.newBuilder().setName(name).build();
     }
 
@@ -207,7 +207,7 @@ public final class RemotingRequest {
         if (!answered.compareAndSet(false, true)) {
             return;
         }
-        if (code != SUCCESS && !callResponded && RequestCode.isSend(frame)) {
+        if (code != SUCCESS && !inProcessGrpcCallResponded && RequestCode.isSend(frame)) {
             String reason = RemotingResponseCode.toStatusCode(code).name();
             connection.client().limits().countRejectedSend("SendMessage", reason);
         }
@@ -222,7 +222,8 @@ public final class RemotingRequest {
             if (ClientLanguageCodes.failsOnMissingResponseField(frame.language())) {
                 connection.respond(this, frame.response(SUCCESS, cause, Map.of(), ByteString.EMPTY));
             } else if (ClientLanguageCodes.isCpp(frame.language())) {
-                connection.respond(this, frame.response(SUCCESS, cause, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
+                connection.respond(
+                        this, frame.response(SUCCESS, cause, CPP_CLIENT_OFFSET_FAILURE_FIELDS, ByteString.EMPTY));
             } else {
                 connection.closeImmediately();
             }
@@ -270,8 +271,8 @@ public final class RemotingRequest {
      * Returns a copy of this request for background work that continues after the response has been sent. The copy
      * keeps only the client's identity, so that it can make gRPC calls for that client. It never sends a response.
      */
-    public RemotingRequest detachedCopy(Consumer<String> failed) {
-        RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(NAMESPACE_FIELDS));
+    public RemotingRequest copyForBackgroundWork(Consumer<String> failed) {
+        RemotingRequest beside = new RemotingRequest(connection, frame.withOnlyHeaderFields(NAMESPACE_FIELDS));
         beside.user = user;
         beside.credentialValidSinceMillis = credentialValidSinceMillis;
         beside.answered.set(true);
@@ -305,14 +306,14 @@ public final class RemotingRequest {
 
     // ---- In-process gRPC calls that handle the request ----
 
-    /** Makes an in-process gRPC call that has one response; see {@link #callStreaming}. */
+    /** Makes an in-process gRPC call that has one response; see {@link #startInProcessStreamingCall}. */
     public <A> void callGrpcMethod(
             MethodDescriptor<?, A> method,
             String clientId,
             MessageLite message,
             Duration timeout,
             Consumer<A> answered) {
-        callStreaming(method, clientId, message, timeout, responses -> {
+        startInProcessStreamingCall(method, clientId, message, timeout, responses -> {
             answered.accept(method.parseResponse(responses.get(0).newInput()));
         });
     }
@@ -324,7 +325,7 @@ public final class RemotingRequest {
      *
      * @param answered receives all responses when the call has ended
      */
-    public void callStreaming(
+    public void startInProcessStreamingCall(
             MethodDescriptor<?, ?> method,
             String clientId,
             MessageLite message,
@@ -341,7 +342,7 @@ public final class RemotingRequest {
             @Override
             public void onEnd(io.grpc.Status status) {
                 connection.calls.remove(call[0]);
-                callResponded = status.getCode() != io.grpc.Status.Code.DEADLINE_EXCEEDED;
+                inProcessGrpcCallResponded = status.getCode() != io.grpc.Status.Code.DEADLINE_EXCEEDED;
                 String reason = String.valueOf(status.getDescription());
                 switch (status.getCode()) {
                     case OK -> {
@@ -386,7 +387,7 @@ public final class RemotingRequest {
 
     /** Counts the bytes against the memory limit for responses until this request's response has been written. */
     public void chargeMemory(long bytes) {
-        ByteBudget responses = connection.responseMemory();
+        ByteBudget responses = connection.responseMemoryBudget();
         responses.forceReserve(bytes);
         whenResponseWritten(() -> responses.release(bytes));
     }

@@ -98,7 +98,7 @@ public final class RemotingRouteHandler {
                     .filter(replica -> replica.id() != first.id() && isAvailable(group, replica))
                     .forEach(replica -> addresses.add(formatAddressJson(replica.id(), replica, quoted)));
             brokers.add(RemotingJson.quoted(group.name()) + ':' + formatBrokerJson(group.name(), addresses));
-            brokerAliases(group)
+            replicasByFailoverBrokerName(group)
                     .forEach((name, replica) -> brokers.add(RemotingJson.quoted(name)
                             + ':'
                             + formatBrokerJson(name, List.of(formatAddressJson(0, replica, quoted)))));
@@ -135,7 +135,7 @@ public final class RemotingRouteHandler {
     public void readQueueCounts(RemotingRequest request, String name, Consumer<Map<String, Integer>> action) {
         String topic = request.namespacedName(name);
         Runnable count = () -> {
-            List<TopicQueues> places = placements(topic);
+            List<TopicQueues> places = queuesPerBrokerGroup(topic);
             if (places.isEmpty()) {
                 request.respond(
                         RemotingResponseCode.NO_TOPIC,
@@ -146,11 +146,11 @@ public final class RemotingRouteHandler {
                         .collect(Collectors.toMap(place -> place.group().name(), TopicQueues::queueCount)));
             }
         };
-        runIfPermitted(request, topic, () -> encoder.whenRouteFresh(RemotingRequest.resource(topic), count));
+        runIfPermitted(request, topic, () -> encoder.runWhenRouteIsFresh(RemotingRequest.toGrpcResource(topic), count));
     }
 
     private void runIfPermitted(RemotingRequest request, String topic, Runnable action) {
-        if (!accessControl.authorizesRoutes()
+        if (!accessControl.routeQueriesRequirePermission()
                 || !ReplyTopicRouting.groupsOf(topic, source).isEmpty()) {
             action.run();
             return;
@@ -161,7 +161,7 @@ public final class RemotingRouteHandler {
         }
         // Check the client's permission by making a gRPC route query on its behalf. The route in the response is not
         // used, because remoting clients need another format.
-        var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.resource(topic));
+        var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.toGrpcResource(topic));
         request.callGrpcMethod(getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
             switch (response.getStatus().getCode()) {
                 case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
@@ -172,8 +172,8 @@ public final class RemotingRouteHandler {
 
     private void sendRoute(RemotingRequest request, String topic) {
         boolean quoted = usesStandardJson(request);
-        encoder.whenRouteFresh(RemotingRequest.resource(topic), () -> {
-            List<TopicQueues> places = placements(topic);
+        encoder.runWhenRouteIsFresh(RemotingRequest.toGrpcResource(topic), () -> {
+            List<TopicQueues> places = queuesPerBrokerGroup(topic);
             if (!places.isEmpty()) {
                 request.respondOk(formatRouteJson(places, quoted));
                 return;
@@ -188,7 +188,7 @@ public final class RemotingRouteHandler {
         return request.booleanField("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON_VERSION;
     }
 
-    private List<TopicQueues> placements(String topic) {
+    private List<TopicQueues> queuesPerBrokerGroup(String topic) {
         List<BrokerGroup> ofReplies = ReplyTopicRouting.groupsOf(topic, source);
         if (!ofReplies.isEmpty()) {
             return singleQueuePlacements(ofReplies.stream(), Permission.WRITE);
@@ -201,11 +201,11 @@ public final class RemotingRouteHandler {
             // TBW102. List no usable queues in that route, so that the producer does not send to them.
             Stream<BrokerGroup> groups = source.availableGroups().stream();
             return singleQueuePlacements(
-                    groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
+                    groups.filter(group -> group.autoCreatedTopicQueueCount().isPresent()), Permission.NONE);
         }
         return ResourceNames.topicNameError(topic).isPresent()
                 ? List.of()
-                : encoder.placements(topic, GrpcClientType.JAVA);
+                : encoder.queuesPerBrokerGroup(topic, GrpcClientType.JAVA);
     }
 
     private static List<TopicQueues> singleQueuePlacements(Stream<BrokerGroup> groups, Permission permission) {
@@ -228,7 +228,7 @@ public final class RemotingRouteHandler {
             int permission = toPermissionBits(place.permission());
             queues.add(formatQueueJson(group.name(), place.queueCount(), permission));
             if ((permission & PERM_WRITE) != 0) {
-                brokerAliases(group).forEach((name, replica) -> {
+                replicasByFailoverBrokerName(group).forEach((name, replica) -> {
                     brokers.add(formatBrokerJson(name, List.of(formatAddressJson(0, replica, quoted))));
                     queues.add(formatQueueJson(name, place.queueCount(), PERM_WRITE));
                 });
@@ -242,7 +242,7 @@ public final class RemotingRouteHandler {
      * Returns the additional, write-only broker names under which routes list a broker group's other replicas, so that
      * producers can fail over. Each name maps to a live replica.
      */
-    private static Map<String, Replica> brokerAliases(BrokerGroup group) {
+    private static Map<String, Replica> replicasByFailoverBrokerName(BrokerGroup group) {
         Replica first = masterReplica(group);
         Map<String, Replica> names = new LinkedHashMap<>();
         for (Replica replica : group.replicas()) {

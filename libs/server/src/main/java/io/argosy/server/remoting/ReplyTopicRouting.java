@@ -28,7 +28,7 @@ public final class ReplyTopicRouting {
         String cluster = topic.substring(topic.lastIndexOf('%') + 1, topic.length() - SUFFIX.length());
         return cluster.equals(RemotingRouteHandler.CLUSTER_NAME)
                 ? routes.availableGroups()
-                : routes.routedGroupNames().stream()
+                : routes.allBrokerGroups().stream()
                         .filter(group -> cluster.equals(GROUP_PREFIX + group.name()))
                         .toList();
     }

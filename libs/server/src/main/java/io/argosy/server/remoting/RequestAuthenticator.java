@@ -23,11 +23,11 @@ import java.util.concurrent.TimeUnit;
  */
 final class RequestAuthenticator {
 
-    private static final String ACCESS_KEY = "AccessKey";
-    private static final String SIGNATURE = "Signature";
+    private static final String ACCESS_KEY_FIELD = "AccessKey";
+    private static final String SIGNATURE_FIELD = "Signature";
 
     /** A header field of message searches that RocketMQ's Java clients up to 4.9.3 send but do not sign. */
-    private static final String UNIQUE_KEY_QUERY = "_UNIQUE_KEY_QUERY";
+    private static final String UNIQUE_KEY_QUERY_FIELD = "_UNIQUE_KEY_QUERY";
 
     private static final long WRONG_SECRET_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -53,12 +53,13 @@ final class RequestAuthenticator {
      */
     boolean authenticate(RemotingRequest request, boolean operatorCode) {
         ClientConnection connection = request.connection.client();
-        Optional<String> keptOut = accessControl.remoteClientRejectionReason(() -> identify(request, true), connection);
+        Optional<String> keptOut =
+                accessControl.remoteClientRejectionReason(() -> identifySigner(request, true), connection);
         if (keptOut.isPresent()) {
             rejectLogin(request, keptOut.get());
             return false;
         }
-        AuthenticationResult identity = identify(request, operatorCode);
+        AuthenticationResult identity = identifySigner(request, operatorCode);
         if (!identity.isAuthenticated() && !identity.equals(AuthenticationResult.NONE)) {
             rejectLogin(request, identity.failureReason());
             return false;
@@ -85,7 +86,7 @@ final class RequestAuthenticator {
     }
 
     private void rejectLogin(RemotingRequest request, String reason) {
-        String accessKey = request.stringFieldOr(ACCESS_KEY, "");
+        String accessKey = request.stringFieldOr(ACCESS_KEY_FIELD, "");
         audit.recordFailedLogin(request, accessKey, reason);
         RemotingConnection connection = request.connection;
         // Delay the rejection to slow down the guessing of secrets. Do not delay it for a large request, which would
@@ -115,26 +116,27 @@ final class RequestAuthenticator {
      * receives the call can verify it.
      */
     static void forwardSignature(RemotingRequest request, Metadata headers) {
-        request.findField(ACCESS_KEY).ifPresent(accessKey -> {
-            byte[] signed = signedBytes(request.frame, SIGNATURE).toByteArray();
-            new RemotingSignature(accessKey, signed, request.stringFieldOr(SIGNATURE, "")).putInto(headers);
+        request.findField(ACCESS_KEY_FIELD).ifPresent(accessKey -> {
+            byte[] signed = signedBytes(request.frame, SIGNATURE_FIELD).toByteArray();
+            new RemotingSignature(accessKey, signed, request.stringFieldOr(SIGNATURE_FIELD, "")).putInto(headers);
         });
     }
 
-    private AuthenticationResult identify(RemotingRequest request, boolean inEveryMode) {
-        String accessKey = request.stringFieldOr(ACCESS_KEY, "");
+    private AuthenticationResult identifySigner(RemotingRequest request, boolean inEveryMode) {
+        String accessKey = request.stringFieldOr(ACCESS_KEY_FIELD, "");
         if (accessKey.isEmpty()) {
             return AuthenticationResult.NONE;
         }
         String signature =
-                throttledConnections.contains(request.connection) ? "" : request.stringFieldOr(SIGNATURE, "");
-        AuthenticationResult identity =
-                accessControl.identify(accessKey, signedBytes(request.frame, SIGNATURE), signature, inEveryMode);
-        if (identity.isAuthenticated() || request.findField(UNIQUE_KEY_QUERY).isEmpty()) {
+                throttledConnections.contains(request.connection) ? "" : request.stringFieldOr(SIGNATURE_FIELD, "");
+        AuthenticationResult identity = accessControl.authenticate(
+                accessKey, signedBytes(request.frame, SIGNATURE_FIELD), signature, inEveryMode);
+        if (identity.isAuthenticated()
+                || request.findField(UNIQUE_KEY_QUERY_FIELD).isEmpty()) {
             return identity;
         }
-        AuthenticationResult ofOldClient = accessControl.identify(
-                accessKey, signedBytes(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
+        AuthenticationResult ofOldClient = accessControl.authenticate(
+                accessKey, signedBytes(request.frame, SIGNATURE_FIELD, UNIQUE_KEY_QUERY_FIELD), signature, inEveryMode);
         // Old clients leave one field out of the signature, so the signature was checked again without that field. If
         // it matches now, use this second result even if it is a rejection. A disabled user then learns the real
         // reason.

@@ -69,12 +69,12 @@ public final class ClientGrpcServiceFactory {
     /**
      * Builds the RocketMQ messaging service, for a listener created by {@link io.argosy.server.listener.ClientListenerFactory}.
      *
-     * @param calls handles all calls except Telemetry, as described at {@link #service}
+     * @param callHandler handles all calls except Telemetry, as described at {@link #service}
      * @param telemetry handles the Telemetry streams
      */
     public ServerServiceDefinition messagingService(
-            Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry) {
-        return service(new MessagingServiceImplBase() {}, calls, Map.of(getTelemetryMethod(), telemetry));
+            Consumer<IncomingCall> callHandler, ServerCallHandler<ByteString, ByteString> telemetry) {
+        return service(new MessagingServiceImplBase() {}, callHandler, Map.of(getTelemetryMethod(), telemetry));
     }
 
     /**
@@ -82,21 +82,21 @@ public final class ClientGrpcServiceFactory {
      * first: those larger than {@link ClientListenerFactory#REQUEST_BYTES_MAX}, and those without a client ID. Only
      * heartbeats may omit the client ID.
      *
-     * @param calls handles each call on a network thread
+     * @param callHandler handles each call on a network thread
      */
-    public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> calls) {
-        return service(methods, calls, Map.of());
+    public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> callHandler) {
+        return service(methods, callHandler, Map.of());
     }
 
     private ServerServiceDefinition service(
             BindableService methods,
-            Consumer<IncomingCall> calls,
+            Consumer<IncomingCall> callHandler,
             Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> conversations) {
         ServerServiceDefinition service = methods.bindService();
         Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> handlers = new HashMap<>(conversations);
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
             if (service.getServiceDescriptor().getMethods().contains(method.descriptor())) {
-                handlers.put(method.descriptor(), (call, headers) -> start(method, calls, call, headers));
+                handlers.put(method.descriptor(), (call, headers) -> start(method, callHandler, call, headers));
             }
         }
         return MarshallerOverrides.withRawMethods(service, handlers);
@@ -104,7 +104,7 @@ public final class ClientGrpcServiceFactory {
 
     private ServerCall.Listener<ByteString> start(
             ClientRpcMethod method,
-            Consumer<IncomingCall> calls,
+            Consumer<IncomingCall> callHandler,
             ServerCall<ByteString, ByteString> call,
             Metadata metadata) {
         ClientHeaders headers = ClientHeaders.of(metadata);
@@ -115,10 +115,10 @@ public final class ClientGrpcServiceFactory {
         // The call must have exactly one request message. Ask gRPC for two, so that an extra message is detected and
         // rejected.
         call.request(2);
-        return new RequestListener(incoming, calls);
+        return new RequestListener(incoming, callHandler);
     }
 
-    private void dispatch(IncomingCall call, Consumer<IncomingCall> calls, ByteString request) {
+    private void dispatch(IncomingCall call, Consumer<IncomingCall> callHandler, ByteString request) {
         if (!call.tryAcceptRequest(request)) {
             return;
         }
@@ -133,8 +133,8 @@ public final class ClientGrpcServiceFactory {
             return;
         }
         try {
-            if (call.qualifyNames(namespaces.get())) {
-                calls.accept(call);
+            if (call.tryQualifyNamesWithNamespace(namespaces.get())) {
+                callHandler.accept(call);
             }
         } catch (RuntimeException e) {
             log.error(
@@ -150,13 +150,13 @@ public final class ClientGrpcServiceFactory {
     private final class RequestListener extends ServerCall.Listener<ByteString> {
 
         private final IncomingCall call;
-        private final Consumer<IncomingCall> calls;
+        private final Consumer<IncomingCall> callHandler;
         private ByteString request = ByteString.EMPTY;
         private int messageCount;
 
-        RequestListener(IncomingCall call, Consumer<IncomingCall> calls) {
+        RequestListener(IncomingCall call, Consumer<IncomingCall> callHandler) {
             this.call = call;
-            this.calls = calls;
+            this.callHandler = callHandler;
         }
 
         @Override
@@ -172,7 +172,7 @@ public final class ClientGrpcServiceFactory {
             // response.
             request = ByteString.EMPTY;
             if (messageCount == 1) {
-                dispatch(call, calls, complete);
+                dispatch(call, callHandler, complete);
             } else {
                 call.reject(Code.BAD_REQUEST, messageCount + " request messages instead of one");
             }

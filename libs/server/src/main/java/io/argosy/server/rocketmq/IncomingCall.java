@@ -49,7 +49,7 @@ public final class IncomingCall implements RequestSizeListener {
     private static final Duration UNVERIFIED_LARGE_REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     /** The total size up to which a call's responses do not count against the server's response memory limit. */
-    private static final int UNCOUNTED_BYTES_MAX = 4 << 10;
+    private static final int BUDGET_EXEMPT_RESPONSE_BYTES_MAX = 4 << 10;
 
     private final ServerCall<ByteString, ByteString> call;
     private final ClientRpcMethod method;
@@ -83,7 +83,7 @@ public final class IncomingCall implements RequestSizeListener {
     private boolean finished;
     private long requestBytes;
     private long responseBytes;
-    private long countedResponseBytes;
+    private long reservedResponseBytes;
 
     IncomingCall(
             ServerCall<ByteString, ByteString> call,
@@ -104,7 +104,7 @@ public final class IncomingCall implements RequestSizeListener {
                 .responseBudget()
                 .forUser(authResult.identity().user());
         this.deadline = deadline;
-        this.streamId = connection.watchRequestSize(this);
+        this.streamId = connection.registerRequestSizeListener(this);
         this.clock = clock;
     }
 
@@ -127,7 +127,7 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /** Returns the user's share of the server-wide memory limit for responses. */
-    public ByteBudget responseMemory() {
+    public ByteBudget responseMemoryBudget() {
         return responseBudget;
     }
 
@@ -161,11 +161,11 @@ public final class IncomingCall implements RequestSizeListener {
      *
      * @return false if the call was rejected because its request names more than one namespace
      */
-    boolean qualifyNames(Namespaces namespaces) {
+    boolean tryQualifyNamesWithNamespace(Namespaces namespaces) {
         Qualified<ByteString> named =
                 RequestNamespaceResolver.qualify(method, request, headers.namespace(), namespaces);
         if (named.mixedNamespaces()) {
-            respond(Qualified.MIXED_NAMESPACES);
+            respond(Qualified.MIXED_NAMESPACES_ERROR);
             return false;
         }
         request = named.request();
@@ -184,7 +184,7 @@ public final class IncomingCall implements RequestSizeListener {
         if (connection.unreadResponses().isOverLimit()) {
             fail(io.grpc.Status.RESOURCE_EXHAUSTED.withDescription("too many responses on this connection are unread"));
         } else {
-            reservePartialRequest(MEMORY_PER_STREAM_BYTES);
+            reserveMemoryForPartialRequest(MEMORY_PER_STREAM_BYTES);
         }
     }
 
@@ -193,7 +193,7 @@ public final class IncomingCall implements RequestSizeListener {
      * reserved, and the rest of the request must arrive within a time limit. Rejecting the call right away is not
      * possible, because some error responses must quote parts of the request.
      */
-    private void reservePartialRequest(long bytes) {
+    private void reserveMemoryForPartialRequest(long bytes) {
         if (cancelAbortTimer.isEmpty() && (authResult.unauthenticated() || !tryResizeReservation(bytes))) {
             cancelAbortTimer = Optional.of(
                     connection.startAbortTimer(streamId, ClientListenerFactory.UNAUTHENTICATED_REQUEST_TIMEOUT));
@@ -205,9 +205,9 @@ public final class IncomingCall implements RequestSizeListener {
      * before the client's deadline, and is then rejected.
      */
     @Override
-    public void onSizeAnnounced(int sizeBytes, Runnable letIn) {
+    public void onSizeAnnounced(int sizeBytes, Runnable admitRequest) {
         if (sizeBytes <= ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX) {
-            reservePartialRequest((long) MEMORY_PER_STREAM_BYTES + sizeBytes);
+            reserveMemoryForPartialRequest((long) MEMORY_PER_STREAM_BYTES + sizeBytes);
         } else if (authResult.rejection().isPresent()) {
             respond(authResult.rejection().get());
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
@@ -220,7 +220,7 @@ public final class IncomingCall implements RequestSizeListener {
                 requestBudget = connection.limits().unauthenticatedBudget();
                 cancelAbortTimer = Optional.of(connection.startAbortTimer(streamId, UNVERIFIED_LARGE_REQUEST_TIMEOUT));
             }
-            awaitMemory(sizeBytes, letIn);
+            awaitMemory(sizeBytes, admitRequest);
         }
     }
 
@@ -229,22 +229,22 @@ public final class IncomingCall implements RequestSizeListener {
         reject(Code.BAD_REQUEST, "the call has more than one request message");
     }
 
-    private void awaitMemory(int sizeBytes, Runnable letIn) {
+    private void awaitMemory(int sizeBytes, Runnable admitRequest) {
         Optional<ByteBudget.PendingReservation> waiting =
-                requestBudget.reserveAsync(sizeBytes, () -> admitted(sizeBytes, letIn));
+                requestBudget.reserveAsync(sizeBytes, () -> onRequestMemoryGranted(sizeBytes, admitRequest));
         if (waiting.isEmpty()) {
-            rejectNoMemory();
+            rejectForLackOfMemory();
         } else if (!isAdmitted()) {
             onCancel(waiting.get()::cancel);
             deadline.runBeforeDeadline(() -> {
                 if (waiting.get().cancel()) {
-                    rejectNoMemory();
+                    rejectForLackOfMemory();
                 }
             });
         }
     }
 
-    private void admitted(int sizeBytes, Runnable letIn) {
+    private void onRequestMemoryGranted(int sizeBytes, Runnable admitRequest) {
         boolean wanted;
         synchronized (this) {
             wanted = !ended;
@@ -252,7 +252,7 @@ public final class IncomingCall implements RequestSizeListener {
             requestBytes = wanted ? sizeBytes : 0;
         }
         if (wanted) {
-            letIn.run();
+            admitRequest.run();
         } else {
             requestBudget.release(sizeBytes);
         }
@@ -271,13 +271,14 @@ public final class IncomingCall implements RequestSizeListener {
     boolean reserveDecompressedBytes(int sizeBytes) {
         if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
-        } else if (sizeBytes > ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX && !growReservation(sizeBytes)) {
-            rejectNoMemory();
+        } else if (sizeBytes > ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX
+                && !tryGrowRequestMemoryReservation(sizeBytes)) {
+            rejectForLackOfMemory();
         }
         return !hasEnded();
     }
 
-    private synchronized boolean growReservation(long bytes) {
+    private synchronized boolean tryGrowRequestMemoryReservation(long bytes) {
         if (ended || bytes <= requestBytes) {
             return true;
         }
@@ -306,7 +307,7 @@ public final class IncomingCall implements RequestSizeListener {
             return false;
         }
         if (!tryResizeReservation((long) bytes.size() + OVERHEAD_BYTES)) {
-            rejectNoMemory();
+            rejectForLackOfMemory();
             return false;
         }
         return true;
@@ -345,7 +346,7 @@ public final class IncomingCall implements RequestSizeListener {
                         + " for a message body, and for a request " + ClientListenerFactory.REQUEST_BYTES_MAX);
     }
 
-    private void rejectNoMemory() {
+    private void rejectForLackOfMemory() {
         reject(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
     }
 
@@ -359,9 +360,9 @@ public final class IncomingCall implements RequestSizeListener {
         }
         call.sendMessage(response);
         responseBytes += response.size();
-        if (responseBytes > UNCOUNTED_BYTES_MAX) {
-            responseBudget.forceReserve(responseBytes - countedResponseBytes);
-            countedResponseBytes = responseBytes;
+        if (responseBytes > BUDGET_EXEMPT_RESPONSE_BYTES_MAX) {
+            responseBudget.forceReserve(responseBytes - reservedResponseBytes);
+            reservedResponseBytes = responseBytes;
         }
     }
 
@@ -465,7 +466,7 @@ public final class IncomingCall implements RequestSizeListener {
             if (status.isOk() && !started) {
                 call.sendHeaders(new Metadata());
             }
-            if (countedResponseBytes > 0 && !call.isReady()) {
+            if (reservedResponseBytes > 0 && !call.isReady()) {
                 deadline.onResponseReadTimeout(this::resetStream);
             }
             hasUnreadResponses =
@@ -516,8 +517,8 @@ public final class IncomingCall implements RequestSizeListener {
             }
             actions = responseReadCallbacks;
             responseReadCallbacks = List.of();
-            bytes = countedResponseBytes;
-            countedResponseBytes = 0;
+            bytes = reservedResponseBytes;
+            reservedResponseBytes = 0;
         }
         if (bytes > 0) {
             responseBudget.release(bytes);

@@ -83,7 +83,7 @@ public final class RouteAndHeartbeatHandler {
         if (rejection.isPresent()) {
             if (call.headers().isPython()
                     && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
-                respond(call, placeholderRoute(request, call.namespace()));
+                respond(call, fakeRouteForUnauthorizedPythonClient(request, call.namespace()));
             } else {
                 call.respond(rejection.get());
             }
@@ -92,7 +92,7 @@ public final class RouteAndHeartbeatHandler {
         if (rejectIfResponseMemoryFull(call)) {
             return;
         }
-        routes.whenRouteFresh(
+        routes.runWhenRouteIsFresh(
                 request.getTopic(),
                 () -> respond(call, routes.queryRoute(request.getTopic(), call.namespace(), clientTypeOf(call))));
     }
@@ -102,7 +102,8 @@ public final class RouteAndHeartbeatHandler {
      * lookup error from its application, but it does report the errors of later requests. So the fake route points back
      * to the queried servers, which reject the next request.
      */
-    private static QueryRouteResponse placeholderRoute(QueryRouteRequest request, String namespace) {
+    private static QueryRouteResponse fakeRouteForUnauthorizedPythonClient(
+            QueryRouteRequest request, String namespace) {
         Resource topic = request.getTopic();
         return QueryRouteResponse.newBuilder()
                 .setStatus(Statuses.OK)
@@ -132,7 +133,7 @@ public final class RouteAndHeartbeatHandler {
                                 List.of(request.getTopic().getName()),
                                 List.of()))
                 && !rejectIfResponseMemoryFull(call)) {
-            routes.whenRouteFresh(
+            routes.runWhenRouteIsFresh(
                     request.getTopic(),
                     () -> respond(
                             call, routes.queryAssignment(request.getTopic(), call.namespace(), clientTypeOf(call))));
@@ -144,7 +145,7 @@ public final class RouteAndHeartbeatHandler {
      * check because the response for a topic with thousands of queues is large.
      */
     private static boolean rejectIfResponseMemoryFull(IncomingCall call) {
-        if (!call.responseMemory().isFull()) {
+        if (!call.responseMemoryBudget().isFull()) {
             return false;
         }
         call.reject(Code.TOO_MANY_REQUESTS, "unread responses fill the server's response memory, try again");

@@ -40,12 +40,12 @@ public final class ClientRejectionCache {
     private final PeerNotifier peerNotifier;
     private final DelayedActionScheduler scheduler;
 
-    private record Reason(Status status, int generation) {}
+    private record Reason(Status status, int expiryGeneration) {}
 
-    private int generation;
+    private int expiryGeneration;
     private boolean expiryScheduled;
 
-    private final Map<String, Reason> reasons = Collections.synchronizedMap(new LinkedHashMap<>() {
+    private final Map<String, Reason> rejectionReasonsByClient = Collections.synchronizedMap(new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Reason> eldest) {
             return size() > CLIENTS_MAX;
@@ -70,12 +70,12 @@ public final class ClientRejectionCache {
 
     /** Records why this or another server rejected a client, without notifying other servers. */
     public void recordLocally(String client, Status status) {
-        synchronized (reasons) {
+        synchronized (rejectionReasonsByClient) {
             if (!expiryScheduled) {
                 expiryScheduled = true;
                 scheduler.run(RETENTION, this::expireOldReasons);
             }
-            reasons.put(client, new Reason(status, generation));
+            rejectionReasonsByClient.put(client, new Reason(status, expiryGeneration));
         }
     }
 
@@ -84,10 +84,10 @@ public final class ClientRejectionCache {
      * entries, so each entry lives for one to two timer periods.
      */
     private void expireOldReasons() {
-        synchronized (reasons) {
-            reasons.values().removeIf(reason -> reason.generation < generation);
-            generation++;
-            expiryScheduled = !reasons.isEmpty();
+        synchronized (rejectionReasonsByClient) {
+            rejectionReasonsByClient.values().removeIf(reason -> reason.expiryGeneration < expiryGeneration);
+            expiryGeneration++;
+            expiryScheduled = !rejectionReasonsByClient.isEmpty();
             if (expiryScheduled) {
                 scheduler.run(RETENTION, this::expireOldReasons);
             }
@@ -96,10 +96,10 @@ public final class ClientRejectionCache {
 
     /** Forgets why a client was rejected, because the client has now been accepted. */
     void remove(String client) {
-        reasons.remove(client);
+        rejectionReasonsByClient.remove(client);
     }
 
     Optional<Status> reasonOf(String client) {
-        return Optional.ofNullable(reasons.get(client)).map(Reason::status);
+        return Optional.ofNullable(rejectionReasonsByClient.get(client)).map(Reason::status);
     }
 }

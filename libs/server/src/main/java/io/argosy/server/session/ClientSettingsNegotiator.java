@@ -1,6 +1,6 @@
 package io.argosy.server.session;
 
-import static io.argosy.wire.protocol.PushBatchSizePolicy.ANNOUNCED_BATCH_SIZE;
+import static io.argosy.wire.protocol.PushBatchSizePolicy.BATCH_SIZE_ADVERTISED_TO_CLIENT;
 
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
@@ -124,7 +124,7 @@ public final class ClientSettingsNegotiator {
                 .setFifo(false)
                 .setReceiveBatchSize(
                         PushBatchSizePolicy.isLargeBatchOfferedTo(client)
-                                ? ANNOUNCED_BATCH_SIZE
+                                ? BATCH_SIZE_ADVERTISED_TO_CLIENT
                                 : own.receiveBatchSize())
                 .setLongPollingTimeout(ProtoTimes.toProto(own.longPollTimeout()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
@@ -160,7 +160,7 @@ public final class ClientSettingsNegotiator {
                 settings.setMetric(Metric.newBuilder().setOn(false)).build());
     }
 
-    private static ExponentialBackoff toProtoBackoff(ClientSettingsPolicy.Exponential backoff) {
+    private static ExponentialBackoff toProtoBackoff(ClientSettingsPolicy.ExponentialBackoff backoff) {
         return ExponentialBackoff.newBuilder()
                 .setInitial(ProtoTimes.toProto(backoff.initial()))
                 .setMax(ProtoTimes.toProto(backoff.max()))

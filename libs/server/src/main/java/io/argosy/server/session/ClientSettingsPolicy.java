@@ -22,17 +22,17 @@ import java.util.List;
 public record ClientSettingsPolicy(
         int bodyBytesMax,
         int sendAttempts,
-        Exponential sendBackoff,
+        ExponentialBackoff sendBackoff,
         int receiveBatchSize,
         Duration longPollTimeout,
         int deliveryAttempts,
         List<Duration> redeliveryDelays,
-        Exponential nodeJsBackoff) {
+        ExponentialBackoff nodeJsBackoff) {
 
     public static final ClientSettingsPolicy DEFAULT = new ClientSettingsPolicy(
             ClientListenerFactory.BODY_BYTES_MAX,
             3,
-            new Exponential(Duration.ofMillis(500), Duration.ofSeconds(4), 2),
+            new ExponentialBackoff(Duration.ofMillis(500), Duration.ofSeconds(4), 2),
             32,
             Duration.ofSeconds(20),
             17,
@@ -55,7 +55,7 @@ public record ClientSettingsPolicy(
                     Duration.ofMinutes(30),
                     Duration.ofHours(1),
                     Duration.ofHours(2)),
-            new Exponential(Duration.ofSeconds(1), Duration.ofHours(2), 2));
+            new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofHours(2), 2));
 
     public ClientSettingsPolicy {
         redeliveryDelays = List.copyOf(redeliveryDelays);
@@ -74,7 +74,7 @@ public record ClientSettingsPolicy(
     public ClientSettingsPolicy withRedelivery(int attempts, List<Duration> delays) {
         Duration first = delays.get(0);
         Duration last = delays.get(delays.size() - 1);
-        var retryBackoff = new Exponential(first, last.compareTo(first) > 0 ? last : first, 2);
+        var retryBackoff = new ExponentialBackoff(first, last.compareTo(first) > 0 ? last : first, 2);
         return new ClientSettingsPolicy(
                 bodyBytesMax,
                 sendAttempts,
@@ -87,5 +87,5 @@ public record ClientSettingsPolicy(
     }
 
     /** An exponential backoff: {@code min(initial * multiplier^n, max)}. */
-    public record Exponential(Duration initial, Duration max, float multiplier) {}
+    public record ExponentialBackoff(Duration initial, Duration max, float multiplier) {}
 }

@@ -78,7 +78,7 @@ public final class TelemetryStreamHandler
     private final ClientSessionAuthorizer authorizer;
     private final Supplier<Namespaces> namespaces;
     private final ClientRejectionCache rejections;
-    private final IgnoredAccessKeyDetector accessKeys = new IgnoredAccessKeyDetector();
+    private final IgnoredAccessKeyDetector ignoredAccessKeyDetector = new IgnoredAccessKeyDetector();
     /** The streams whose settings were accepted, by {@link ClientKey}, newest last. No list is empty. */
     private final ConcurrentHashMap<String, List<ClientStream>> streams = new ConcurrentHashMap<>();
 
@@ -142,7 +142,7 @@ public final class TelemetryStreamHandler
     public Set<String> topics() {
         return streams.values().stream()
                 .flatMap(List::stream)
-                .flatMap(stream -> stream.claim.stream())
+                .flatMap(stream -> stream.declaredGroupAndTopics.stream())
                 .map(AccessClaim::writeTopics)
                 .distinct()
                 .flatMap(List::stream)
@@ -153,7 +153,7 @@ public final class TelemetryStreamHandler
     public Map<String, Set<String>> usersByTopic() {
         Map<String, Set<String>> users = new HashMap<>();
         streams.forEach((client, all) -> all.stream()
-                .flatMap(stream -> stream.claim.stream())
+                .flatMap(stream -> stream.declaredGroupAndTopics.stream())
                 .flatMap(said -> said.writeTopics().stream())
                 .forEach(topic ->
                         users.computeIfAbsent(topic, first -> new HashSet<>()).add(ClientKey.user(client))));
@@ -164,7 +164,7 @@ public final class TelemetryStreamHandler
     public List<String> producersOf(String topic) {
         return streams.entrySet().stream()
                 .filter(client -> client.getValue().stream()
-                        .anyMatch(stream -> stream.claim
+                        .anyMatch(stream -> stream.declaredGroupAndTopics
                                 .filter(said -> said.writeTopics().contains(topic))
                                 .isPresent()))
                 .map(Map.Entry::getKey)
@@ -173,7 +173,7 @@ public final class TelemetryStreamHandler
     }
 
     @Override
-    public OfferResult offer(String client, String user, TelemetryCommand command, AccessClaim needs) {
+    public OfferResult trySendCommand(String client, String user, TelemetryCommand command, AccessClaim needs) {
         return newestStream(client)
                 .filter(stream -> stream.isAuthorized(needs))
                 .map(stream -> stream.offer(command))
@@ -286,7 +286,7 @@ public final class TelemetryStreamHandler
         } else {
             String user = authorizer.identify(headers).user();
             if (user.isEmpty()) {
-                stream.connection.enableMessageTimeout();
+                stream.connection.enableStreamMessageReceiveTimeout();
             } else {
                 stream.connection.chargeMemoryTo(user);
             }
@@ -294,7 +294,7 @@ public final class TelemetryStreamHandler
                 return new ServerCall.Listener<>() {};
             }
         }
-        if (authorizer.isAccessControlOff() && accessKeys.shouldWarn(headers.clientId(), metadata)) {
+        if (authorizer.isAccessControlOff() && ignoredAccessKeyDetector.shouldWarn(headers.clientId(), metadata)) {
             log.warn(
                     "a client sends an access key, which protects nothing: access control is off, and every client that"
                             + " reaches this port may do everything clientId={}",
@@ -359,9 +359,9 @@ public final class TelemetryStreamHandler
         /** The {@link ClientKey} under which this stream gets commands. Empty unless its settings are accepted. */
         private String registeredClientKey = "";
 
-        private boolean readWhenReady;
+        private boolean readPausedUntilWritable;
         /** The consumer group and topics in the client's settings, or empty until those settings are accepted. */
-        private volatile Optional<AccessClaim> claim = Optional.empty();
+        private volatile Optional<AccessClaim> declaredGroupAndTopics = Optional.empty();
         /**
          * The namespace that the client declared in its settings. The next field, {@code isolatedNamespace}, has the same value if
          * the namespace was then isolated (had its own topics and consumer groups), and is empty otherwise.
@@ -390,7 +390,7 @@ public final class TelemetryStreamHandler
         boolean chargeMemoryTo(String user) {
             if (connection.isGrpc()) {
                 memory = Optional.of(new TelemetryMemoryReservation(
-                        connection.perCallerBudgetOf(connection.limits().sessionBudget(), user)));
+                        connection.perCallerBudgetOf(connection.limits().sessionMemoryBudget(), user)));
             }
             return tryReserveMemory(AccessClaim.ofGroup(""));
         }
@@ -421,10 +421,10 @@ public final class TelemetryStreamHandler
         @Override
         public void onReady() {
             synchronized (this) {
-                if (!readWhenReady || closed) {
+                if (!readPausedUntilWritable || closed) {
                     return;
                 }
-                readWhenReady = false;
+                readPausedUntilWritable = false;
             }
             call.request(1);
         }
@@ -447,7 +447,7 @@ public final class TelemetryStreamHandler
             memory.ifPresent(TelemetryMemoryReservation::release);
             // Drop the names of the client's consumer group and topics to free their memory. A timer can keep this
             // stream reachable for another second.
-            claim = Optional.empty();
+            declaredGroupAndTopics = Optional.empty();
             registerAs("");
         }
 
@@ -514,13 +514,14 @@ public final class TelemetryStreamHandler
         }
 
         boolean hasNamespaceChanged() {
-            return claim.isPresent() && !namespaces.get().isolated(namespace).equals(isolatedNamespace);
+            return declaredGroupAndTopics.isPresent()
+                    && !namespaces.get().namespaceIfIsolated(namespace).equals(isolatedNamespace);
         }
 
         private void onSettings(Settings told) {
             Qualified<Settings> named = RequestNamespaceResolver.qualify(told, headers.namespace(), namespaces.get());
             if (named.mixedNamespaces()) {
-                reject(Qualified.MIXED_NAMESPACES);
+                reject(Qualified.MIXED_NAMESPACES_ERROR);
                 return;
             }
             Settings sent = named.request();
@@ -551,7 +552,7 @@ public final class TelemetryStreamHandler
         }
 
         private void admitClient(AccessClaim said, Settings sent, TelemetryCommand answered) {
-            claim = Optional.of(said);
+            declaredGroupAndTopics = Optional.of(said);
             String client = clientKeyOf(headers);
             rejections.remove(client);
             boolean late = terminatedClients.remove(client);
@@ -587,7 +588,7 @@ public final class TelemetryStreamHandler
          * response for the error to reach the application.
          */
         private void reject(io.argosy.proto.v2.Status status, ClientType type, TelemetryCommand answered) {
-            claim = Optional.empty();
+            declaredGroupAndTopics = Optional.empty();
             registerAs("");
             if (headers.isNodeJs()) {
                 // An error status in a command makes the Node.js client fail its startup, as intended. Leave the stream
@@ -627,7 +628,7 @@ public final class TelemetryStreamHandler
          * closes the stream, and the client's next stream is authorized from scratch.
          */
         private boolean checkAuthorized() {
-            boolean may = claim.filter(this::isAuthorized).isPresent();
+            boolean may = declaredGroupAndTopics.filter(this::isAuthorized).isPresent();
             if (!may) {
                 close(Status.OK);
             }
@@ -652,13 +653,14 @@ public final class TelemetryStreamHandler
                     return;
                 }
                 if (!call.isReady()) {
-                    readWhenReady = true;
-                    // Check again, because the call may have become ready just before readWhenReady was set, and
+                    readPausedUntilWritable = true;
+                    // Check again, because the call may have become ready just before readPausedUntilWritable was set,
+                    // and
                     // onReady() would then not resume reading.
                     if (!call.isReady()) {
                         return;
                     }
-                    readWhenReady = false;
+                    readPausedUntilWritable = false;
                 }
             }
             call.request(1);

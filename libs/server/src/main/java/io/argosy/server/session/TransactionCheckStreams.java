@@ -38,5 +38,6 @@ public interface TransactionCheckStreams {
      * @param user the user who sent the transactional message that the command asks about, or empty if unknown
      * @param needs the permissions that the client must currently have to receive the command
      */
-    OfferResult offer(String client, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs);
+    OfferResult trySendCommand(
+            String client, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs);
 }

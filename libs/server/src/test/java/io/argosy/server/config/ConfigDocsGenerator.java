@@ -16,7 +16,7 @@ public final class ConfigDocsGenerator {
                     .append("` | ")
                     .append(formatDefault(key))
                     .append(" | ");
-            table.append(key.type().allowedValues())
+            table.append(key.type().allowedValuesDescription())
                     .append(" | ")
                     .append(key.description().replace("|", "\\|"))
                     .append(" |\n");
@@ -29,7 +29,7 @@ public final class ConfigDocsGenerator {
      *
      * @throws IllegalArgumentException if the document lacks either marker
      */
-    public static String withSection(String document, String name, String content) {
+    public static String replaceMarkedSection(String document, String name, String content) {
         String begin = "<!-- begin " + name + " -->\n";
         String end = "<!-- end " + name + " -->";
         int from = document.indexOf(begin);

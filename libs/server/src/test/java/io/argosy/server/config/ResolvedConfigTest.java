@@ -325,7 +325,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void formerNameIsAcceptedInEverySourceWithTheUsualPrecedence() {
+    void deprecatedKeyNameWorksInFileEnvironmentAndFlagsWithTheUsualPrecedence() {
         Optional<YamlFile> file =
                 sources("replica.id: 1\nmemory: {oldCache: 1MiB}").file();
         Map<String, String> variables = Map.of("ARGOSY_MEMORY_OLD_CACHE", "2MiB");
@@ -340,7 +340,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void currentAndFormerNameMustHaveEqualValues() {
+    void conflictingValuesUnderCurrentAndDeprecatedKeyNamesAreRejected() {
         Optional<YamlFile> file =
                 sources("replica.id: 1\nmemory.oldCache: 1GiB").file();
 

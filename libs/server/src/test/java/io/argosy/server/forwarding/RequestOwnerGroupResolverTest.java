@@ -40,16 +40,16 @@ final class RequestOwnerGroupResolverTest {
 
     private static final RouteSource ROUTES = new RouteSource() {
         @Override
-        public List<BrokerGroup> routedGroupNames() {
+        public List<BrokerGroup> allBrokerGroups() {
             return List.of(group("g1", true), group("g2", false), group("g3", true));
         }
 
         @Override
-        public List<TopicQueues> placements(String topic) {
+        public List<TopicQueues> queuesPerBrokerGroup(String topic) {
             return topic.equals("orders")
                     ? List.of(
-                            new TopicQueues(routedGroupNames().get(1), 1, List.of()),
-                            new TopicQueues(routedGroupNames().get(2), 1, List.of()))
+                            new TopicQueues(allBrokerGroups().get(1), 1, List.of()),
+                            new TopicQueues(allBrokerGroups().get(2), 1, List.of()))
                     : List.of();
         }
     };
@@ -78,7 +78,7 @@ final class RequestOwnerGroupResolverTest {
     }
 
     @Test
-    void queueRequestResolvesToTheBrokerGroupInItsRoute() {
+    void requestNamingAQueueResolvesToTheBrokerGroupOfThatQueue() {
         assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receiveRequest("g2"))).hasValue("g2");
         assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receiveRequest("g1/3")))
                 .hasValue("g1");

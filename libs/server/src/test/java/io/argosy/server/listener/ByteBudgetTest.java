@@ -13,7 +13,7 @@ final class ByteBudgetTest {
     private static final int LARGE_BYTES = SMALL_BYTES + 1;
 
     @Test
-    void largeRequestsLeaveAQuarterForSmallRequests() {
+    void quarterOfTheBudgetIsReservedForSmallRequests() {
         ByteBudget budget = new ByteBudget(8 * LARGE_BYTES, 10);
 
         int large = 0;
@@ -42,7 +42,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void waitersAreAdmittedInOrderAndSmallRequestsOvertakeThoseThatDoNotFit() {
+    void waitingRequestsThatFitAreAdmittedInArrivalOrder() {
         ByteBudget budget = new ByteBudget(1000, 10);
         List<String> admitted = new ArrayList<>();
         budget.forceReserve(1000);
@@ -90,7 +90,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void perCallerBudgetIsCappedByFreeSpaceButAdmitsSmallReservations() {
+    void userHoldingMoreThanTheFreeSpaceGetsOnlySmallReservations() {
         ByteBudget budget = new ByteBudget(100L * LARGE_BYTES, 10);
 
         assertThat(reserveUntilFull(budget.forUser("a"), LARGE_BYTES)).isEqualTo(50);

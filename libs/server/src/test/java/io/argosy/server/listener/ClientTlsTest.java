@@ -103,7 +103,9 @@ final class ClientTlsTest {
                 now,
                 RANDOM);
         server = TestListeners.start(
-                tls, ClientLimits.ofProcess(1 << 10), ServerInterceptors.intercept(echoService, echoService));
+                tls,
+                ClientLimits.fromProcessResources(1 << 10),
+                ServerInterceptors.intercept(echoService, echoService));
     }
 
     @AfterEach

@@ -121,21 +121,23 @@ final class ConnectionLimitTest {
     }
 
     @Test
-    void onlyAFewRejectedConnectionsStayOpenToReceiveTheReason() {
-        assertThat(limit.maySendRejection(clientAddress(1, 1001))).isFalse();
-        assertThat(limit.maySendRejection(clientAddress(1, 1002))).isTrue();
-        assertThat(limit.maySendRejection(clientAddress(1, 1003))).isFalse();
+    void rejectionReasonIsSentToOnlyAFewConnectionsAtATime() {
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(1, 1001))).isFalse();
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(1, 1002))).isTrue();
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(1, 1003))).isFalse();
 
         for (int machine = 2; machine <= 10; machine++) {
-            assertThat(limit.maySendRejection(clientAddress(machine, 1001))).isFalse();
-            assertThat(limit.maySendRejection(clientAddress(machine, 1002))).isTrue();
+            assertThat(limit.tryKeepOpenToSendRejection(clientAddress(machine, 1001)))
+                    .isFalse();
+            assertThat(limit.tryKeepOpenToSendRejection(clientAddress(machine, 1002)))
+                    .isTrue();
         }
-        assertThat(limit.maySendRejection(clientAddress(11, 1001))).isFalse();
-        assertThat(limit.maySendRejection(clientAddress(11, 1002))).isFalse();
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(11, 1001))).isFalse();
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(11, 1002))).isFalse();
 
         limit.onRejectionSent();
-        assertThat(limit.maySendRejection(clientAddress(11, 1003))).isFalse();
-        assertThat(limit.maySendRejection(clientAddress(11, 1004))).isTrue();
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(11, 1003))).isFalse();
+        assertThat(limit.tryKeepOpenToSendRejection(clientAddress(11, 1004))).isTrue();
     }
 
     private static InetSocketAddress clientAddress(int machine, int port) {

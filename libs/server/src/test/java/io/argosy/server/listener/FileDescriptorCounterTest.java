@@ -9,7 +9,7 @@ final class FileDescriptorCounterTest {
     private long openCount = 690;
 
     /** Behaves like the JDK when no descriptor is left to list the directory of descriptors. */
-    private long count() {
+    private long simulatedOpenDescriptorCount() {
         if (openCount == 700) {
             throw new InternalError("Unable to open directory /proc/self/fd");
         }
@@ -18,7 +18,7 @@ final class FileDescriptorCounterTest {
 
     @Test
     void lastCountIsKeptWhenDescriptorsAreExhausted() {
-        FileDescriptorCounter descriptors = FileDescriptorCounter.of(this::count, () -> 700);
+        FileDescriptorCounter descriptors = FileDescriptorCounter.of(this::simulatedOpenDescriptorCount, () -> 700);
         assertThat(descriptors.openCount()).isEqualTo(690);
 
         openCount = 700;

@@ -81,10 +81,11 @@ final class LargeFramesTest {
         });
         Caller peer = new Caller(server, tls::enableTls);
 
-        assertThat(peer.frameBytesAfter(100)).isEqualTo(SMALL_FRAME_BYTES);
-        assertThat(peer.frameBytesAfter(proofBytes)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+        assertThat(peer.sendAndGetFrameSizeLimit(100)).isEqualTo(SMALL_FRAME_BYTES);
+        assertThat(peer.sendAndGetFrameSizeLimit(proofBytes)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
         for (int i = 0; i < 20; i++) {
-            assertThat(peer.frameBytesAfter(8 + random.nextInt(1 << 20))).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+            assertThat(peer.sendAndGetFrameSizeLimit(8 + random.nextInt(1 << 20)))
+                    .isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
         }
     }
 
@@ -92,30 +93,31 @@ final class LargeFramesTest {
     void clientGetsLargeFramesWithItsFirstLargeMessage() throws Exception {
         Caller client = new Caller(startClientPort(ClientLimits.of(16 << 20, 16 << 20, 20)), plaintext -> {});
 
-        assertThat(client.frameBytesAfter(ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX))
+        assertThat(client.sendAndGetFrameSizeLimit(ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX))
                 .isEqualTo(SMALL_FRAME_BYTES);
-        assertThat(client.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
-        assertThat(client.frameBytesAfter(3 << 20)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+        assertThat(client.sendAndGetFrameSizeLimit(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+        assertThat(client.sendAndGetFrameSizeLimit(3 << 20)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 
     @Test
     void userOverItsMemoryQuotaKeepsSmallFramesUntilAConnectionCloses() throws Exception {
         // The memory for large frames is enough for three connections, and one user can take at most half of it.
-        ClientLimits limits = ClientLimits.of(6L * Http2FrameSizeUpgrade.RETAINED_BYTES_MAX, 16 << 20, 20);
+        ClientLimits limits = ClientLimits.of(6L * Http2FrameSizeUpgrade.PARTIAL_FRAME_MEMORY_BYTES_MAX, 16 << 20, 20);
         Server server = startClientPort(limits);
         Caller first = new Caller(server, plaintext -> {});
         Caller second = new Caller(server, plaintext -> {});
-        assertThat(first.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
-        assertThat(second.frameBytesAfter(100_000)).isEqualTo(SMALL_FRAME_BYTES);
+        assertThat(first.sendAndGetFrameSizeLimit(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+        assertThat(second.sendAndGetFrameSizeLimit(100_000)).isEqualTo(SMALL_FRAME_BYTES);
 
         user = "bob";
-        assertThat(new Caller(server, plaintext -> {}).frameBytesAfter(100_000))
+        assertThat(new Caller(server, plaintext -> {}).sendAndGetFrameSizeLimit(100_000))
                 .isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
 
         user = "alice";
         first.channel.shutdownNow();
-        await().until(() -> limits.largeFrameBudget().usedBytes() == Http2FrameSizeUpgrade.RETAINED_BYTES_MAX);
-        assertThat(second.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+        await().until(() ->
+                limits.largeFrameBudget().usedBytes() == Http2FrameSizeUpgrade.PARTIAL_FRAME_MEMORY_BYTES_MAX);
+        assertThat(second.sendAndGetFrameSizeLimit(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 
     private Server startClientPort(ClientLimits limits) throws Exception {
@@ -162,7 +164,7 @@ final class LargeFramesTest {
         }
 
         /** Sends a request and returns the largest frame that the server accepts after it. */
-        int frameBytesAfter(int requestBytes) throws Exception {
+        int sendAndGetFrameSizeLimit(int requestBytes) throws Exception {
             byte[] request = new byte[requestBytes];
             random.nextBytes(request);
             assertThat(call(request)).isEqualTo(request);

@@ -73,7 +73,8 @@ class PeerEndpointsTest {
 
         assertThat(permittedPingSeconds(PeerEndpoints.serverBuilder(anywhere, 1 << 20)))
                 .isEqualTo(5);
-        assertThat(permittedPingSeconds(ClientListenerFactory.builder(anywhere, tls, ClientLimits.ofProcess(1 << 10))))
+        assertThat(permittedPingSeconds(
+                        ClientListenerFactory.builder(anywhere, tls, ClientLimits.fromProcessResources(1 << 10))))
                 .isEqualTo(5);
     }
 

@@ -103,7 +103,7 @@ class PeerTlsTest {
         int listen() throws IOException {
             NettyServerBuilder builder =
                     PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secureListener(builder);
+            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).enableTlsAndAuthentication(builder);
             return start(builder.addService(new EchoTlsService()).intercept(new Sessions()));
         }
 
@@ -175,7 +175,7 @@ class PeerTlsTest {
     void wrongSecretIsRejectedInTheHandshake() throws IOException {
         Member server = new Member(OLD_SECRET);
         List<String> rejected = new CopyOnWriteArrayList<>();
-        server.credentials.onRejection((address, reason) -> rejected.add(address + " " + reason));
+        server.credentials.setPeerRejectionListener((address, reason) -> rejected.add(address + " " + reason));
         int port = server.listen();
         Member other = new Member(NEW_SECRET);
 
@@ -189,7 +189,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void oneSecretInCommonIsEnoughInBothDirections() throws IOException {
+    void peersSharingAnySecretCanConnectInBothDirections() throws IOException {
         Member before = new Member(OLD_SECRET);
         Member between = new Member(OLD_SECRET, NEW_SECRET);
         Member after = new Member(NEW_SECRET);
@@ -311,8 +311,8 @@ class PeerTlsTest {
     @Test
     void clientPortAcceptsAServerNameThatIsNotAHostName() throws Exception {
         PeerTls group = new Member(OLD_SECRET).credentials.tls();
-        int port =
-                start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
+        int port = start(clientListenerBuilder(
+                0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), RANDOM);
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
@@ -329,15 +329,17 @@ class PeerTlsTest {
         }
     }
 
-    private static NettyServerBuilder clientPort(int port, ClientPortTls tls) {
+    private static NettyServerBuilder clientListenerBuilder(int port, ClientPortTls tls) {
         return ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), tls, ClientLimits.ofProcess(1))
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                        tls,
+                        ClientLimits.fromProcessResources(1))
                 .addService(new EchoTlsService())
                 .intercept(new Sessions());
     }
 
     /** As a call that belongs to another broker group. */
-    private String forward(Member caller, int port) {
+    private String sendForwardedCall(Member caller, int port) {
         NettyChannelBuilder builder =
                 PeerEndpoints.channelBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
         caller.credentials.tls().enableTlsToClientPort(builder);
@@ -347,24 +349,25 @@ class PeerTlsTest {
     }
 
     @Test
-    void remoteBrokerGroupCertificateIsAlwaysVerifiedAfterItsFirstAuthentication() throws Exception {
+    void previouslyAuthenticatedBrokerGroupMustKeepPresentingAClusterCertificate() throws Exception {
         Member caller = new Member(OLD_SECRET);
         PeerTls group = new Member(OLD_SECRET).credentials.tls();
-        int port =
-                start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
-        assertThat(forward(caller, port)).startsWith("TLS");
+        int port = start(clientListenerBuilder(
+                0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
+        assertThat(sendForwardedCall(caller, port)).startsWith("TLS");
 
         Server genuine = servers.get(servers.size() - 1);
         genuine.shutdownNow();
         genuine.awaitTermination();
-        start(clientPort(port, ClientPortTls.of(SelfSignedCertificate.create("impostor", Instant.now(), RANDOM))));
+        start(clientListenerBuilder(
+                port, ClientPortTls.of(SelfSignedCertificate.create("impostor", Instant.now(), RANDOM))));
 
-        assertThatThrownBy(() -> forward(caller, port))
+        assertThatThrownBy(() -> sendForwardedCall(caller, port))
                 .satisfies(failure -> assertThat(codeOf(failure))
                         .as("other replicas are tried")
                         .isEqualTo(Status.Code.UNAVAILABLE))
                 .hasMessageContaining("no longer presents a certificate of this cluster");
-        assertThat(forward(new Member(OLD_SECRET), port))
+        assertThat(sendForwardedCall(new Member(OLD_SECRET), port))
                 .as("it could be of the release before, which shows no mark there")
                 .startsWith("TLS");
     }
@@ -373,7 +376,7 @@ class PeerTlsTest {
     void clientPortIsNotMistakenForAPeerPort() throws Exception {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
         int port = start(ClientListenerFactory.builder(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.ofProcess(1)));
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.fromProcessResources(1)));
         Member caller = new Member(OLD_SECRET);
 
         assertThatThrownBy(() -> caller.call(port))

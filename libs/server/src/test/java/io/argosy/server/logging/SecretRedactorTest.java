@@ -16,7 +16,7 @@ final class SecretRedactorTest {
     }
 
     @Test
-    void replacesUnknownTextInTheFormOfACredential() {
+    void redactsTextThatLooksLikeACredential() {
         assertThat(redactor.redact("s3://me:pw@host/b?X-Amz-Signature=ab12&n=1 password=pw {\"secretKey\" : 1}"))
                 .isEqualTo("s3://[redacted]@host/b?X-Amz-Signature=[redacted]&n=1 password=[redacted]"
                         + " {\"secretKey\" : 1}");

@@ -118,7 +118,7 @@ final class MetricsAndHealthServerTest {
 
     /** Covers idle connections, and connections that stall within a request, which take a thread each. */
     @Test
-    void unauthenticatedConnectionsAreLimitedAndBlockNoRequest() throws Exception {
+    void idleAndStalledConnectionsAreLimitedAndDoNotBlockOtherRequests() throws Exception {
         List<Socket> stalled = new ArrayList<>();
         try {
             for (int i = 0; i < 20; i++) {

@@ -37,7 +37,8 @@ final class JvmFlagsTest {
         "26.0.1+8, true",
         "27+30, false"
     })
-    void codeCachingIsDisabledOnlyOnJvmsThatSkipTheCpuCheck(String build, boolean disabled) throws Exception {
+    void aotAdapterCachingIsDisabledOnlyOnJvmsWithoutACpuCompatibilityCheck(String build, boolean disabled)
+            throws Exception {
         for (String command : new String[] {"broker", "produce"}) {
             String script = ". ../../scripts/jvm.sh; java_build=$1 java_major=${1%%[!0-9]*}; jvm_flags $2";
             Process shell = new ProcessBuilder("sh", "-c", script, "sh", build, command)

@@ -19,7 +19,7 @@ final class MemoryLimitTest {
     private Path root;
 
     @BeforeEach
-    void machineWithFourGibibytes() throws IOException {
+    void writeMeminfoWithFourGibibytes() throws IOException {
         write("/proc/meminfo", "MemTotal:        4194304 kB\nMemFree:          100000 kB");
     }
 

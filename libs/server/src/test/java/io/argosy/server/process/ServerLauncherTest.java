@@ -135,7 +135,7 @@ final class ServerLauncherTest {
     void checkOptionReportsMachineProblemsSeparatelyFromConfiguration() {
         ServerLauncher cramped = new ServerLauncher("broker", List.of(PORT), config -> new IdleStarter() {
             @Override
-            public List<String> machineProblems() {
+            public List<String> systemSettingProblems() {
                 return List.of("open files: 9");
             }
         });
@@ -147,7 +147,7 @@ final class ServerLauncherTest {
 
     /** An update must not stop a server that runs with one; a new one can be set up better. */
     @Test
-    void misconfigurationStopsANewServerButOnlyWarnsAnExistingOne() {
+    void misconfigurationFailsTheFirstStartButOnlyWarnsOnRestart() {
         AtomicBoolean mayHaveRun = new AtomicBoolean();
         ServerLauncher mistaken = new ServerLauncher("broker", List.of(PORT), config -> new IdleStarter() {
             @Override
@@ -156,7 +156,7 @@ final class ServerLauncherTest {
             }
 
             @Override
-            public boolean mayHaveRunBefore() {
+            public boolean serverMayHaveStartedBefore() {
                 return mayHaveRun.get();
             }
         });

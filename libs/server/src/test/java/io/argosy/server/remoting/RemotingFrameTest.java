@@ -32,7 +32,7 @@ class RemotingFrameTest {
     }
 
     @Test
-    void jsonHeaderRoundTripsWithTheServerLanguage() {
+    void jsonHeaderRoundTripsExceptForTheLanguageField() {
         RemotingFrame read = decode(frame(false).encodePrefixAndHeader());
 
         assertThat(read.fields()).isEqualTo(frame(false).fields());

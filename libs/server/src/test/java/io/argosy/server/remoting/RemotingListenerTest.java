@@ -55,12 +55,12 @@ class RemotingListenerTest {
     void start() throws Exception {
         RouteSource routes = new RouteSource() {
             @Override
-            public List<BrokerGroup> routedGroupNames() {
+            public List<BrokerGroup> allBrokerGroups() {
                 return List.of(GROUP);
             }
 
             @Override
-            public List<TopicQueues> placements(String topic) {
+            public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                 return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
@@ -167,7 +167,7 @@ class RemotingListenerTest {
 
     /** Consumers up to 4.9.8 would skip unread messages. */
     @Test
-    void failedOffsetQueryGetsNoErrorResponse() throws Exception {
+    void failedOffsetQueryGetsNoErrorResponseSoOldConsumersSkipNoMessages() throws Exception {
         Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");
         try (Socket socket = connect()) {
             socket.getOutputStream().write(encodeRequest(true, 14, 2, question));
@@ -216,7 +216,7 @@ class RemotingListenerTest {
                 RemotingFrame.request(RemotingSocket.HEARTBEAT_CODE, 1, false, fields, ByteString.copyFromUtf8("text"));
 
         RemotingRequest kept = new RemotingRequest(new RemotingConnection(dispatcher, null, Optional.empty()), frame)
-                .detachedCopy(reason -> {});
+                .copyForBackgroundWork(reason -> {});
 
         assertThat(kept.frame.body().isEmpty()).isTrue();
         assertThat(kept.frame.fields()).containsOnlyKeys("nsd", "ns");

@@ -45,7 +45,7 @@ public final class RemotingSocket implements AutoCloseable {
     private int opaque;
 
     /** A response, or a request of the server. */
-    public record Received(int code, int opaque, String remark, Map<String, String> fields, ByteString body) {
+    public record ReceivedFrame(int code, int opaque, String remark, Map<String, String> fields, ByteString body) {
 
         public String bodyText() {
             return body.toStringUtf8();
@@ -186,7 +186,7 @@ public final class RemotingSocket implements AutoCloseable {
     }
 
     /** Sends a request and returns its response. Requests of the server are kept for {@link #awaitServerRequest}. */
-    public Received call(int code, Map<String, String> fields, ByteString body) throws IOException {
+    public ReceivedFrame call(int code, Map<String, String> fields, ByteString body) throws IOException {
         send(code, fields, body);
         RemotingFrame frame = read(socket);
         while (!frame.isResponse() || frame.opaque() != opaque) {
@@ -199,10 +199,10 @@ public final class RemotingSocket implements AutoCloseable {
             }
             frame = read(socket);
         }
-        return toReceived(frame);
+        return toReceivedFrame(frame);
     }
 
-    public Received call(int code, Map<String, String> fields, String body) throws IOException {
+    public ReceivedFrame call(int code, Map<String, String> fields, String body) throws IOException {
         return call(code, fields, ByteString.copyFromUtf8(body));
     }
 
@@ -223,22 +223,22 @@ public final class RemotingSocket implements AutoCloseable {
     }
 
     /** Responds with this body to the server's requests of one code that arrive during a call. */
-    public void respondTo(int code, String body) {
+    public void stubResponseToServerRequest(int code, String body) {
         responseBodies.put(code, body);
     }
 
     /** Waits for the next request that the server sends. */
-    public Received awaitServerRequest() throws IOException {
-        return toReceived(serverRequests.isEmpty() ? read(socket) : serverRequests.remove());
+    public ReceivedFrame awaitServerRequest() throws IOException {
+        return toReceivedFrame(serverRequests.isEmpty() ? read(socket) : serverRequests.remove());
     }
 
     /** Returns the next frame of either direction. */
-    public Received nextFrame() throws IOException {
-        return toReceived(read(socket));
+    public ReceivedFrame nextFrame() throws IOException {
+        return toReceivedFrame(read(socket));
     }
 
-    private static Received toReceived(RemotingFrame frame) {
-        return new Received(frame.code(), frame.opaque(), frame.remark(), frame.fields(), frame.body());
+    private static ReceivedFrame toReceivedFrame(RemotingFrame frame) {
+        return new ReceivedFrame(frame.code(), frame.opaque(), frame.remark(), frame.fields(), frame.body());
     }
 
     private static String signature(String secret, String values, ByteString body) {

@@ -56,7 +56,7 @@ final class ClientResourceLimitsTest {
 
     private final BlockingQueue<IncomingCall> calls = new LinkedBlockingQueue<>();
     /** Sizes of what came on streams; -1 when one ended. */
-    private final BlockingQueue<Integer> streamedSizes = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Integer> receivedStreamMessageSizes = new LinkedBlockingQueue<>();
 
     private final List<ManagedChannel> channels = new ArrayList<>();
     private ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
@@ -78,12 +78,12 @@ final class ClientResourceLimitsTest {
         return new ServerCall.Listener<>() {
             @Override
             public void onMessage(ByteString message) {
-                streamedSizes.add(message.size());
+                receivedStreamMessageSizes.add(message.size());
             }
 
             @Override
             public void onCancel() {
-                streamedSizes.add(-1);
+                receivedStreamMessageSizes.add(-1);
             }
         };
     }
@@ -108,17 +108,17 @@ final class ClientResourceLimitsTest {
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         stream.sendMessage(commandOfSize(10));
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
         stream.sendMessage(commandOfSize(BODY_BYTES));
         stream.sendMessage(commandOfSize(20));
         // The server processes the frames of one connection in order.
         respondToNext(send(channel, 10, 60));
-        assertThat(streamedSizes).isEmpty();
+        assertThat(receivedStreamMessageSizes).isEmpty();
 
         limits.requestBudget().release(BUDGET_BYTES * 3 / 4);
 
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
         assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
@@ -129,12 +129,12 @@ final class ClientResourceLimitsTest {
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         // Calls that wait for their connection start in any order.
         stream.sendMessage(commandOfSize(10));
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
         stream.sendMessage(commandOfSize(BODY_BYTES));
         respondToNext(send(channel, 10, 60));
 
         stream.cancel("leaves", null);
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
         limits.requestBudget().release(BUDGET_BYTES * 3 / 4);
 
         await().until(() -> limits.requestBudget().usedBytes() == 0);
@@ -146,11 +146,11 @@ final class ClientResourceLimitsTest {
         small.put(SMALL_MESSAGES_ONLY_HEADER, "yes");
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel(), small);
         stream.sendMessage(commandOfSize(60_000));
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(60_000);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(60_000);
 
         stream.sendMessage(commandOfSize(BODY_BYTES));
 
-        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
+        assertThat(receivedStreamMessageSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
         assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
@@ -182,9 +182,9 @@ final class ClientResourceLimitsTest {
     }
 
     @Test
-    void largeRequestWithoutMemoryIsRejectedInTimeWhileSmallOnesPass() throws Exception {
+    void lowMemoryRejectsLargeRequestsBeforeTheDeadlineButAdmitsSmallRequests() throws Exception {
         List<String> counted = new CopyOnWriteArrayList<>();
-        limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
+        limits.setRejectedSendCounter((method, reason) -> counted.add(method + " " + reason));
         limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
 
         Future<SendMessageResponse> large = send(channel(), BODY_BYTES, 8);

@@ -74,7 +74,7 @@ final class LateRequestsTest {
     }
 
     @Test
-    void lateRequestsDoNotExhaustTheFlowControlWindow() throws Exception {
+    void requestDataForClosedCallsDoesNotExhaustTheFlowControlWindow() throws Exception {
         for (int i = 0; i < MANY_CALLS; i++) {
             int late = client.openStreamThatEndsEarly();
             client.writeData(late, 0, message(FRAME_BYTES - 5));

@@ -59,7 +59,7 @@ final class StalledRequestsTest {
                 StalledRequestsTest::authenticate, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
         server = TestListeners.start(
                 tls, limits, plane.messagingService(call -> call.respond(Statuses.OK), (call, headers) -> {
-                    ClientConnection.of(call).enableMessageTimeout();
+                    ClientConnection.of(call).enableStreamMessageReceiveTimeout();
                     call.request(1);
                     return new ServerCall.Listener<>() {};
                 }));
@@ -117,7 +117,7 @@ final class StalledRequestsTest {
     })
     void stalledCallsDoNotBlockSendsOfAnotherUser(String caller, int announcedBytes) throws Exception {
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
-            stalled.acceptResponses();
+            stalled.openResponseFlowControlWindow();
             for (int i = 0; i < STREAMS; i++) {
                 stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", caller), announcedBytes);
             }

@@ -20,7 +20,7 @@ final class ClientKindTest {
     }
 
     @Test
-    void liteAndUnknownClientTypesHaveNoKind() {
+    void liteConsumerAndUnknownClientTypesMapToNoClientKind() {
         assertThat(ClientKind.ofNumber(ClientType.LITE_PUSH_CONSUMER_VALUE)).isEmpty();
         assertThat(ClientKind.ofNumber(ClientType.LITE_SIMPLE_CONSUMER_VALUE)).isEmpty();
         assertThat(ClientKind.ofNumber(-1)).isEmpty();

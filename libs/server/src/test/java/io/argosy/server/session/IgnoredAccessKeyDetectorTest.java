@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class IgnoredAccessKeyDetectorTest {
 
-    private final IgnoredAccessKeyDetector keys = new IgnoredAccessKeyDetector();
+    private final IgnoredAccessKeyDetector detector = new IgnoredAccessKeyDetector();
 
     private static Metadata signedHeaders(String key) {
         Metadata headers = new Metadata();
@@ -19,14 +19,14 @@ final class IgnoredAccessKeyDetectorTest {
 
     @Test
     void clientThatSendsAKeyIsReportedOnce() {
-        assertThat(keys.shouldWarn("billing", signedHeaders("key"))).isTrue();
-        assertThat(keys.shouldWarn("billing", signedHeaders("key"))).isFalse();
-        assertThat(keys.shouldWarn("orders", signedHeaders("key"))).isTrue();
+        assertThat(detector.shouldWarn("billing", signedHeaders("key"))).isTrue();
+        assertThat(detector.shouldWarn("billing", signedHeaders("key"))).isFalse();
+        assertThat(detector.shouldWarn("orders", signedHeaders("key"))).isTrue();
     }
 
     @Test
     void clientWithoutAKeyIsNotReported() {
-        assertThat(keys.shouldWarn("java", new Metadata())).isFalse();
-        assertThat(keys.shouldWarn("python", signedHeaders(""))).isFalse();
+        assertThat(detector.shouldWarn("java", new Metadata())).isFalse();
+        assertThat(detector.shouldWarn("python", signedHeaders(""))).isFalse();
     }
 }

@@ -90,7 +90,7 @@ final class TelemetryStreamHandlerTest {
             () -> namespaces.getAndSet(nextNamespaces),
             rejectionCache,
             scheduler);
-    private final ClientLimits limits = ClientLimits.ofProcess(1 << 10);
+    private final ClientLimits limits = ClientLimits.fromProcessResources(1 << 10);
     private Server server;
     private ManagedChannel channel;
 
@@ -250,7 +250,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void clientsInOtherLanguagesKeepTheSmallBatchSize() {
+    void cppClientGetsAReceiveBatchSizeOf32() {
         Settings settings = new TestStream(channel, "c1", "", "CPP")
                 .send(CONSUMER_SETTINGS)
                 .awaitResponse(0)
@@ -451,7 +451,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     private boolean offerCommand(String client, TelemetryCommand command) {
-        return streams.offer(client, "", command, ClientSessionAuthorizer.AccessClaim.ofGroup(""))
+        return streams.trySendCommand(client, "", command, ClientSessionAuthorizer.AccessClaim.ofGroup(""))
                 == TelemetryStreamHandler.OfferResult.SENT;
     }
 
@@ -460,8 +460,8 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void declaredTopicsAreLimitedByPerUserSessionMemory() {
-        ByteBudget memory = limits.sessionBudget();
+    void subscriptionsCountTowardsThePerUserSessionMemoryLimit() {
+        ByteBudget memory = limits.sessionMemoryBudget();
         TestStream first = openStreamAs("tenant").negotiate(consumerSettings(4_000, "*"));
         assertThat(memory.usedBytes()).isGreaterThan(4_000 * 64);
         memory.forUser("tenant").forceReserve(memory.capacityBytes() / 2);
@@ -497,7 +497,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void streamRegistersOnItsFirstSettingsAndTimesOutWithoutThem() {
+    void streamThatSendsNoSettingsGetsNoCommandsAndTimesOut() {
         TestStream known = openStreamAs("shop").negotiate(PRODUCER_SETTINGS);
         List<TestStream> silent =
                 IntStream.range(0, 10).mapToObj(i -> openStreamAs("shop")).toList();
@@ -518,9 +518,11 @@ final class TelemetryStreamHandlerTest {
         String client = ClientKey.of("shop", "c1");
 
         authorizer.rejectedClaims.add(needs);
-        assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.GONE);
+        assertThat(streams.trySendCommand(client, "", COMMAND, needs))
+                .isEqualTo(TelemetryStreamHandler.OfferResult.GONE);
         authorizer.rejectedClaims.clear();
-        assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.SENT);
+        assertThat(streams.trySendCommand(client, "", COMMAND, needs))
+                .isEqualTo(TelemetryStreamHandler.OfferResult.SENT);
 
         assertThat(producer.awaitResponse(1)).isEqualTo(COMMAND);
         authorizer.rejectedUsers.add("shop");
@@ -547,7 +549,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void rejectedPushConsumerGetsTheReasonWithItsNextRoute() {
+    void pushConsumerRejectionReasonIsCachedForTheNextRouteQuery() {
         authorizer.rejectedUsers.add("shop");
         TestStream consumer = openStreamAs("shop").send(CONSUMER_SETTINGS);
 
@@ -585,7 +587,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void streamOpenedAfterAGracefulDisconnectEndsAfterItsResponse() {
+    void firstStreamAfterClientTerminationIsAnsweredAndClosed() {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.onTermination(ClientHeaders.of(headers));

@@ -61,7 +61,7 @@ public record AccessPermission(Action action, Resource resource, String name, bo
             new AccessPermission(Action.MANAGE, Resource.CLUSTER, "", false);
 
     /** Dead-letter and retry topics count as part of their consumer group. */
-    public static AccessPermission to(Action action, Resource resource, String name) {
+    public static AccessPermission forAction(Action action, Resource resource, String name) {
         if (resource == Resource.TOPIC && ResourceNames.isRetryTopic(name)) {
             // Consumers publish failed messages to their consumer group's retry topic. So the permission to consume as
             // that group also allows publishing there.
@@ -139,7 +139,7 @@ public record AccessPermission(Action action, Resource resource, String name, bo
      * Returns the MANAGE permission on the same resource if this is a DESCRIBE permission, because MANAGE includes
      * DESCRIBE. Returns empty for other actions.
      */
-    Optional<AccessPermission> managePermission() {
+    Optional<AccessPermission> managePermissionImplyingThis() {
         return action == Action.DESCRIBE
                 ? Optional.of(new AccessPermission(Action.MANAGE, resource, name, isPrefixMatch))
                 : Optional.empty();

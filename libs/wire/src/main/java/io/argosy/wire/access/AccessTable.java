@@ -60,7 +60,7 @@ public final class AccessTable {
             if (exactGrants.contains(wanted)) {
                 return Optional.of(wanted);
             }
-            return wanted.managePermission()
+            return wanted.managePermissionImplyingThis()
                     .filter(exactGrants::contains)
                     .or(() -> prefixGrants.stream()
                             .filter(permission -> permission.implies(wanted))
@@ -159,7 +159,7 @@ public final class AccessTable {
     }
 
     /** Returns whether requests without permission are only counted, and not rejected. */
-    public boolean isLogOnly() {
+    public boolean isAuthorizationLogOnly() {
         return mode == AccessMode.ACCESS_MODE_LOG;
     }
 
@@ -182,11 +182,11 @@ public final class AccessTable {
      * @param authorization the client's authorization header, or empty if it sent none
      * @param signed the value of the signed date header
      */
-    public AuthenticationResult identify(String authorization, String signed) {
+    public AuthenticationResult identifyCaller(String authorization, String signed) {
         if (authorization.isEmpty() || accounts.isEmpty()) {
             return AuthenticationResult.NONE;
         }
-        return signatureCache.identify(authorization, signed, () -> verifySignature(authorization, signed));
+        return signatureCache.getOrAuthenticate(authorization, signed, () -> verifySignature(authorization, signed));
     }
 
     private AuthenticationResult verifySignature(String authorization, String signed) {
@@ -212,20 +212,20 @@ public final class AccessTable {
      * Identifies a client by the access key with which it signed the call's headers. A client that sent no access key
      * is identified by its TLS certificate.
      */
-    public AuthenticationResult identify(ClientHeaders client) {
-        return identify(client, signaturesExpire, false);
+    public AuthenticationResult identifyCaller(ClientHeaders client) {
+        return identifyCaller(client, signaturesExpire, false);
     }
 
     /**
      * Identifies the caller of an admin request. The signed date must be recent and in UTC, even if signature expiry is
      * disabled for other requests.
      */
-    public AuthenticationResult identifyOperator(ClientHeaders client) {
-        return identify(client, true, true);
+    public AuthenticationResult identifyAdminCaller(ClientHeaders client) {
+        return identifyCaller(client, true, true);
     }
 
-    private AuthenticationResult identify(ClientHeaders client, boolean dateCounts, boolean inUtc) {
-        AuthenticationResult key = identify(client.authorization(), client.dateTime());
+    private AuthenticationResult identifyCaller(ClientHeaders client, boolean dateCounts, boolean inUtc) {
+        AuthenticationResult key = identifyCaller(client.authorization(), client.dateTime());
         if (key.equals(AuthenticationResult.NONE) && !client.certificateUser().isEmpty()) {
             return identifyByCertificate(client.certificateUser(), client.certIssuedMillis());
         }
@@ -256,7 +256,7 @@ public final class AccessTable {
      *
      * @param signature the Base64-encoded HMAC-SHA1 of the signed bytes
      */
-    public AuthenticationResult identify(String accessKey, byte[] signed, String signature) {
+    public AuthenticationResult identifyCaller(String accessKey, byte[] signed, String signature) {
         return authenticateSigner(accessKey, secret -> RequestSignature.matches(secret, signed, signature));
     }
 

@@ -74,8 +74,8 @@ public final class ClusterSettingsValidator {
      * are the topic quota, the consumer group quota, and the ban on admin requests over the remoting protocol. Such a
      * change is allowed only from feature level 13.
      */
-    public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
-        return !tenantLimits(before).containsAll(tenantLimits(next));
+    public static boolean addsPerUserLimits(ClusterSettings before, ClusterSettings next) {
+        return !describePerUserLimits(before).containsAll(describePerUserLimits(next));
     }
 
     /** Returns whether the new settings add or change a user's quota on queues, which needs feature level 17. */
@@ -101,7 +101,7 @@ public final class ClusterSettingsValidator {
      * Returns one string for each per-user limit: the topic quota, the consumer group quota, and the ban on admin
      * requests over the remoting protocol. The strings serve to compare two versions of the settings.
      */
-    private static Set<String> tenantLimits(ClusterSettings settings) {
+    private static Set<String> describePerUserLimits(ClusterSettings settings) {
         Set<String> limits = new HashSet<>();
         for (User user : settings.getUsersList()) {
             if (user.getRemotingAdminDisabled()) {

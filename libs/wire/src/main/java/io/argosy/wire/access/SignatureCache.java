@@ -13,22 +13,22 @@ final class SignatureCache {
 
     private static final int SLOTS = 256;
 
-    private record Call(String authorization, String signedText, AuthenticationResult identity) {
+    private record CachedResult(String authorization, String signedText, AuthenticationResult identity) {
         boolean matches(String otherAuthorization, String otherSigned) {
             return authorization.equals(otherAuthorization) && signedText.equals(otherSigned);
         }
     }
 
-    private final AtomicReferenceArray<@Nullable Call> calls = new AtomicReferenceArray<>(SLOTS);
+    private final AtomicReferenceArray<@Nullable CachedResult> cachedResults = new AtomicReferenceArray<>(SLOTS);
 
-    AuthenticationResult identify(String authorization, String signed, Supplier<AuthenticationResult> check) {
+    AuthenticationResult getOrAuthenticate(String authorization, String signed, Supplier<AuthenticationResult> check) {
         int place = Math.floorMod(authorization.hashCode(), SLOTS);
-        Call before = calls.get(place);
+        CachedResult before = cachedResults.get(place);
         if (before != null && before.matches(authorization, signed)) {
             return before.identity;
         }
         AuthenticationResult identity = check.get();
-        calls.set(place, new Call(authorization, signed, identity));
+        cachedResults.set(place, new CachedResult(authorization, signed, identity));
         return identity;
     }
 }

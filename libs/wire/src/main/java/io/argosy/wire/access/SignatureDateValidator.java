@@ -37,7 +37,7 @@ final class SignatureDateValidator {
      * If a signed date differs from the current date by more than this many days, the client is assumed to use a
      * non-Gregorian calendar rather than to have a wrong clock.
      */
-    private static final long CALENDAR_MISMATCH_DAYS = 100 * 365L;
+    private static final long NON_GREGORIAN_DATE_THRESHOLD_DAYS = 100 * 365L;
 
     /**
      * The date of a request signature. {@code millis} is its value when read as UTC, and {@code isLocalTime} says whether the
@@ -81,9 +81,9 @@ final class SignatureDateValidator {
             return Optional.empty();
         }
         Duration off = Duration.ofMillis(Math.abs(ahead));
-        return Optional.of("your clock differs by " + formatOffset(off)
+        return Optional.of("your clock differs by " + formatClockSkew(off)
                 + " from the broker's: correct it, because signatures expire"
-                + (off.toDays() > CALENDAR_MISMATCH_DAYS
+                + (off.toDays() > NON_GREGORIAN_DATE_THRESHOLD_DAYS
                         ? ". If it is right, the client writes the years of another calendar: start it with -Duser.language=en"
                         : ""));
     }
@@ -102,7 +102,7 @@ final class SignatureDateValidator {
                     parseDigits(signed, 11, 13),
                     parseDigits(signed, 13, 15));
             long millis = millis(date);
-            boolean buddhist = Duration.ofMillis(millis - nowMillis).toDays() > CALENDAR_MISMATCH_DAYS;
+            boolean buddhist = Duration.ofMillis(millis - nowMillis).toDays() > NON_GREGORIAN_DATE_THRESHOLD_DAYS;
             return Optional.of(new ParsedDate(buddhist ? millis(date.minusYears(BUDDHIST_YEAR_OFFSET)) : millis, true));
         } catch (DateTimeException e) {
             return Optional.empty();
@@ -129,7 +129,7 @@ final class SignatureDateValidator {
         return text.length() <= 40 ? text : text.substring(0, 40) + "...";
     }
 
-    private static String formatOffset(Duration off) {
+    private static String formatClockSkew(Duration off) {
         if (off.toDays() >= 2 * 365) {
             return off.toDays() / 365 + " years";
         }

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /** Reads a file that holds either a user's secret alone or the full output of {@code argosy user create}. */
 public final class UserSecretFile {
 
-    private static final Pattern CLI_OUTPUT =
+    private static final Pattern SECRET_IN_CLI_OUTPUT_PATTERN =
             Pattern.compile("(?m)^secret key {2}(\\S+) {3}\\(shown only now\\)$|^\\{[^}]*\"secret\" ?: ?\"([^\"]+)\"");
 
     private UserSecretFile() {}
@@ -17,7 +17,7 @@ public final class UserSecretFile {
     /** Returns the secret without trailing whitespace, or an empty string if the file is empty. */
     public static String read(Path file) throws IOException {
         String text = TextFileDecoder.read(file).stripTrailing();
-        Matcher printed = CLI_OUTPUT.matcher(text);
+        Matcher printed = SECRET_IN_CLI_OUTPUT_PATTERN.matcher(text);
         if (!printed.find()) {
             return text;
         }

@@ -188,7 +188,7 @@ public final class ClusterSecret {
     }
 
     /** Returns a copy with only the newest secret, which is the one that remains after a rotation. */
-    public ClusterSecret newest() {
+    public ClusterSecret withOnlyNewestSecret() {
         List<SecretKeySpec> now = keys;
         return new ClusterSecret(Optional.empty(), List.of(now.get(now.size() - 1)));
     }

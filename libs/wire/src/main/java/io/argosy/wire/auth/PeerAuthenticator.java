@@ -85,7 +85,7 @@ public final class PeerAuthenticator {
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
-    public void secureListener(NettyServerBuilder listener) {
+    public void enableTlsAndAuthentication(NettyServerBuilder listener) {
         tls.enableTls(listener, rejections::onRejected);
         listener.addTransportFilter(new SessionFilter())
                 .intercept(new AuthInterceptor())
@@ -96,8 +96,8 @@ public final class PeerAuthenticator {
      * Sets the callback that is told the address and the reason whenever a peer is rejected on any port of this
      * process. The callback runs on network threads.
      */
-    public void onRejection(BiConsumer<String, String> listener) {
-        credentials.onRejection(listener);
+    public void setPeerRejectionListener(BiConsumer<String, String> listener) {
+        credentials.setPeerRejectionListener(listener);
     }
 
     /** Logs at WARN, at most once a second, that an authenticated caller was rejected. */

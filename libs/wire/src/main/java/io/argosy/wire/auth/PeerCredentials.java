@@ -64,7 +64,7 @@ public final class PeerCredentials {
         return new PeerCredentials(secret, tls);
     }
 
-    public void onRejection(BiConsumer<String, String> listener) {
+    public void setPeerRejectionListener(BiConsumer<String, String> listener) {
         rejectionListener = listener;
     }
 

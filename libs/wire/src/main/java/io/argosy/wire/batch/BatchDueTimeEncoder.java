@@ -20,7 +20,7 @@ final class BatchDueTimeEncoder {
     private long earliestMillis;
     private long latestMillis;
 
-    boolean accepts(long time) {
+    boolean canAddDueTime(long time) {
         return count == 0
                 || ((time == HALF_MESSAGE_DUE_TIME) == (earliestMillis == HALF_MESSAGE_DUE_TIME)
                         && Math.max(latestMillis, time) - Math.min(earliestMillis, time)
@@ -28,7 +28,7 @@ final class BatchDueTimeEncoder {
     }
 
     void add(long time) {
-        if (time < 0 || !accepts(time)) {
+        if (time < 0 || !canAddDueTime(time)) {
             throw new IllegalArgumentException(
                     "the time " + time + " in a batch from " + earliestMillis + " to " + latestMillis);
         }

@@ -19,8 +19,8 @@ public enum BodyCompressionCodec {
         }
 
         @Override
-        Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
-            return compressed.length == openedBytes ? Optional.of(compressed) : Optional.empty();
+        Optional<byte[]> decompress(byte[] compressed, int uncompressedBytes) {
+            return compressed.length == uncompressedBytes ? Optional.of(compressed) : Optional.empty();
         }
     },
 
@@ -33,11 +33,11 @@ public enum BodyCompressionCodec {
         }
 
         @Override
-        Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
-            byte[] opened = new byte[openedBytes];
+        Optional<byte[]> decompress(byte[] compressed, int uncompressedBytes) {
+            byte[] opened = new byte[uncompressedBytes];
             try {
                 int bytes = Lz4.FACTORY.safeDecompressor().decompress(compressed, opened);
-                return bytes == openedBytes ? Optional.of(opened) : Optional.empty();
+                return bytes == uncompressedBytes ? Optional.of(opened) : Optional.empty();
             } catch (LZ4Exception e) {
                 return Optional.empty();
             }
@@ -55,9 +55,9 @@ public enum BodyCompressionCodec {
         }
 
         @Override
-        Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
+        Optional<byte[]> decompress(byte[] compressed, int uncompressedBytes) {
             try {
-                return Zstandard.decompress(compressed, openedBytes);
+                return Zstandard.decompress(compressed, uncompressedBytes);
             } catch (LinkageError e) {
                 throw missingZstdError(e);
             }
@@ -90,11 +90,11 @@ public enum BodyCompressionCodec {
             return Arrays.copyOf(target, (int) bytes);
         }
 
-        static Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
-            byte[] opened = new byte[openedBytes];
+        static Optional<byte[]> decompress(byte[] compressed, int uncompressedBytes) {
+            byte[] opened = new byte[uncompressedBytes];
             try {
-                long bytes = Zstd.decompressByteArray(opened, 0, openedBytes, compressed, 0, compressed.length);
-                return bytes == openedBytes ? Optional.of(opened) : Optional.empty();
+                long bytes = Zstd.decompressByteArray(opened, 0, uncompressedBytes, compressed, 0, compressed.length);
+                return bytes == uncompressedBytes ? Optional.of(opened) : Optional.empty();
             } catch (ZstdException e) {
                 return Optional.empty();
             }
@@ -118,10 +118,10 @@ public enum BodyCompressionCodec {
     /**
      * Decompresses a block.
      *
-     * @param openedBytes the expected decompressed size, which is never exceeded
+     * @param uncompressedBytes the expected decompressed size, which is never exceeded
      * @return the bytes, or empty if the block is corrupt or has another size
      */
-    abstract Optional<byte[]> decompress(byte[] compressed, int openedBytes);
+    abstract Optional<byte[]> decompress(byte[] compressed, int uncompressedBytes);
 
     static Optional<BodyCompressionCodec> ofCode(byte code) {
         for (BodyCompressionCodec codec : values()) {

@@ -215,7 +215,7 @@ public final class CompactBatch {
         }
         VarintReader meta = new VarintReader(bytes, startPosition + HEADER_BYTES, dueTimesPosition());
         meta.skip(meta.next());
-        int lengthsEnd = meta.sectionEnd(meta.next());
+        int lengthsEnd = meta.checkedPositionAfter(meta.next());
         int shortest = Integer.MAX_VALUE;
         int longest = 0;
         long sum = 0;
@@ -261,14 +261,14 @@ public final class CompactBatch {
      * Writes the leader's timestamp and the topic ID into the header of an encoded batch. The checksum does not cover
      * these fields, so it stays valid. No other thread may be reading the array.
      */
-    public static void stampHeader(byte[] target, int batchAt, long timestampMillis, int topicId) {
+    public static void writeTimestampAndTopicId(byte[] target, int batchAt, long timestampMillis, int topicId) {
         ByteBuffer.wrap(target)
                 .putLong(batchAt + TIMESTAMP_POS, timestampMillis)
                 .putInt(batchAt + TOPIC_ID_POS, topicId);
     }
 
-    /** Reads the topic ID from the header of an encoded batch, where the leader wrote it with {@link #stampHeader}. */
-    public static int stampedTopicId(byte[] bytes, int batchAt) {
+    /** Reads the topic ID from the header of an encoded batch, where the leader wrote it with {@link #writeTimestampAndTopicId}. */
+    public static int readTopicIdFromHeader(byte[] bytes, int batchAt) {
         return ByteBuffer.wrap(bytes).getInt(batchAt + TOPIC_ID_POS);
     }
 

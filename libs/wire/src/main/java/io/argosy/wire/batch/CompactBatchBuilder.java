@@ -31,7 +31,7 @@ public final class CompactBatchBuilder {
     /** The common length of all bodies so far, or -1 before the first. Unused once two lengths differ. */
     private int uniformBodyLength = -1;
 
-    private boolean lengthsDiffer;
+    private boolean bodyLengthsDiffer;
 
     /**
      * The length of each message body, as varints. They are recorded only once two bodies differ in length, because a
@@ -43,7 +43,7 @@ public final class CompactBatchBuilder {
     private boolean hasAttributes;
     private boolean hasMessageGroups;
 
-    private final BatchDueTimeEncoder times = new BatchDueTimeEncoder();
+    private final BatchDueTimeEncoder dueTimeEncoder = new BatchDueTimeEncoder();
 
     /**
      * Creates a builder for an empty batch.
@@ -59,7 +59,7 @@ public final class CompactBatchBuilder {
     /** Adds a message that has only a body. */
     public void add(ByteBuffer body) {
         int length = body.remaining();
-        body.get(body.position(), ensureSpace(length), bodiesBytes, length);
+        body.get(body.position(), ensureBodyCapacity(length), bodiesBytes, length);
         onBodyAdded(length);
         if (hasAttributes) {
             attributes.writeVarint(0);
@@ -91,7 +91,7 @@ public final class CompactBatchBuilder {
             }
         }
         int length = body.remaining();
-        body.get(body.position(), ensureSpace(length), bodiesBytes, length);
+        body.get(body.position(), ensureBodyCapacity(length), bodiesBytes, length);
         onBodyAdded(length);
         ProtoBuffer pairs = new ProtoBuffer();
         for (Map.Entry<String, String> property : properties.entrySet()) {
@@ -100,7 +100,7 @@ public final class CompactBatchBuilder {
             pair.writeStringField(MAP_ENTRY_VALUE_FIELD, property.getValue());
             pairs.writeNestedField(USER_PROPERTIES_FIELD, pair);
         }
-        attributes.writeSection(pairs);
+        attributes.writeLengthPrefixed(pairs);
         ProtoBuffer system = new ProtoBuffer();
         if (tag.isPresent()) {
             system.writeStringField(TAG_FIELD, tag.get());
@@ -112,7 +112,7 @@ public final class CompactBatchBuilder {
             hasMessageGroups = true;
             system.writeStringField(MESSAGE_GROUP_FIELD, messageGroup.get());
         }
-        attributes.writeSection(system);
+        attributes.writeLengthPrefixed(system);
     }
 
     /**
@@ -120,7 +120,7 @@ public final class CompactBatchBuilder {
      * must be due within one second of each other, and cannot be mixed with transactional messages.
      */
     public boolean acceptsDueTime(long millis) {
-        return times.accepts(millis);
+        return dueTimeEncoder.canAddDueTime(millis);
     }
 
     /**
@@ -130,19 +130,19 @@ public final class CompactBatchBuilder {
      * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF_MESSAGE_DUE_TIME} for a transactional message
      */
     public void setDueTime(long millis) {
-        times.add(millis);
+        dueTimeEncoder.add(millis);
     }
 
     public boolean hasDelayedOrHalfMessages() {
-        return times.count() > 0;
+        return dueTimeEncoder.count() > 0;
     }
 
     /** Returns the delivery time that was set with {@link #setDueTime} for the message at the given index in the batch. */
     public long dueMillis(int ordinal) {
-        return times.get(ordinal);
+        return dueTimeEncoder.get(ordinal);
     }
 
-    private byte[] ensureSpace(int length) {
+    private byte[] ensureBodyCapacity(int length) {
         if (count == CompactBatch.MESSAGE_COUNT_MAX || length > CompactBatch.BODIES_BYTES_MAX - bodiesBytes) {
             throw new IllegalStateException("no space for " + length + " bytes in a batch of " + count + " messages");
         }
@@ -153,13 +153,13 @@ public final class CompactBatchBuilder {
     }
 
     private void onBodyAdded(int length) {
-        if (!lengthsDiffer && count > 0 && length != uniformBodyLength) {
-            lengthsDiffer = true;
+        if (!bodyLengthsDiffer && count > 0 && length != uniformBodyLength) {
+            bodyLengthsDiffer = true;
             for (int i = 0; i < count; i++) {
                 bodyLengths.writeVarint(uniformBodyLength);
             }
         }
-        if (lengthsDiffer) {
+        if (bodyLengthsDiffer) {
             bodyLengths.writeVarint(length);
         } else {
             uniformBodyLength = length;
@@ -186,7 +186,7 @@ public final class CompactBatchBuilder {
                 + bornHost.length
                 + bodyLengths.size
                 + attributes.size
-                + times.sizeBytes()
+                + dueTimeEncoder.sizeBytes()
                 + bodiesBytes;
     }
 
@@ -216,8 +216,8 @@ public final class CompactBatchBuilder {
             throw new IllegalStateException("an empty batch");
         }
         boolean waits = hasDelayedOrHalfMessages();
-        if (waits && times.count() != count) {
-            throw new IllegalStateException(times.count() + " times for " + count + " messages");
+        if (waits && dueTimeEncoder.count() != count) {
+            throw new IllegalStateException(dueTimeEncoder.count() + " times for " + count + " messages");
         }
         BodyCompressionCodec codec = BodyCompressionCodec.NONE;
         byte[] stored = bodies;
@@ -230,7 +230,7 @@ public final class CompactBatchBuilder {
                 storedBytes = compressed.length;
             }
         }
-        if (!lengthsDiffer && bodyLengths.size == 0) {
+        if (!bodyLengthsDiffer && bodyLengths.size == 0) {
             bodyLengths.writeVarint(uniformBodyLength);
         }
         int metaBytes = ProtoBuffer.varintBytes(bornHost.length)
@@ -238,7 +238,7 @@ public final class CompactBatchBuilder {
                 + ProtoBuffer.varintBytes(bodyLengths.size)
                 + bodyLengths.size
                 + attributes.size
-                + times.sizeBytes();
+                + dueTimeEncoder.sizeBytes();
         ProtoBuffer head = new ProtoBuffer(CompactBatch.HEADER_BYTES + metaBytes);
         head.size = CompactBatch.HEADER_BYTES;
         head.writeVarint(bornHost.length);
@@ -246,8 +246,8 @@ public final class CompactBatchBuilder {
         head.writeVarint(bodyLengths.size);
         head.writeRaw(bodyLengths.bytes, bodyLengths.size);
         head.writeRaw(attributes.bytes, attributes.size);
-        times.writeTo(ByteBuffer.wrap(head.bytes).position(head.size));
-        int flags = (lengthsDiffer ? 0 : CompactBatch.FLAG_UNIFORM_LENGTH)
+        dueTimeEncoder.writeTo(ByteBuffer.wrap(head.bytes).position(head.size));
+        int flags = (bodyLengthsDiffer ? 0 : CompactBatch.FLAG_UNIFORM_LENGTH)
                 | (hasAttributes ? CompactBatch.FLAG_ATTRIBUTES : 0)
                 | (hasMessageGroups ? CompactBatch.FLAG_MESSAGE_GROUPS : 0)
                 | (waits ? CompactBatch.FLAG_DUE_TIMES : 0);
@@ -327,10 +327,10 @@ public final class CompactBatchBuilder {
 
         void writeNestedField(int field, ProtoBuffer content) {
             writeVarint(field << 3 | 2);
-            writeSection(content);
+            writeLengthPrefixed(content);
         }
 
-        void writeSection(ProtoBuffer content) {
+        void writeLengthPrefixed(ProtoBuffer content) {
             writeVarint(content.size);
             writeRaw(content.bytes, content.size);
         }

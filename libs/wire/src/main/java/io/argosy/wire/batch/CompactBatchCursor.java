@@ -27,7 +27,7 @@ public final class CompactBatchCursor {
         ByteBuffer bytes = batch.bytes();
         VarintReader meta = new VarintReader(bytes, batch.metaPosition(), batch.bodiesPosition());
         meta.skip(meta.next());
-        int lengthsEnd = meta.sectionEnd(meta.next());
+        int lengthsEnd = meta.checkedPositionAfter(meta.next());
         this.count = batch.count();
         this.bodyLengths = meta;
         this.uniformBodyLength = batch.hasUniformLengths() ? meta.next() : -1;

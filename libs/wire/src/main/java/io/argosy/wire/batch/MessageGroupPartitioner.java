@@ -36,7 +36,7 @@ public final class MessageGroupPartitioner {
      * Returns the number of queues over which a FIFO topic spreads its ordering keys (message groups), as reported in a
      * send response. Returns 0 if the response does not report it.
      */
-    public static int queueCountIn(SendMessageResponse response) {
+    public static int fifoQueueCountOf(SendMessageResponse response) {
         UnknownFieldSet.Field field = response.getUnknownFields().getField(QUEUE_COUNT_FIELD_NUMBER);
         List<Long> told = field.getVarintList();
         return told.isEmpty() ? 0 : Math.max(0, told.get(0).intValue());

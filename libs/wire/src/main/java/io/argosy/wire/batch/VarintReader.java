@@ -45,7 +45,7 @@ final class VarintReader {
     }
 
     void skip(int lengthBytes) {
-        sectionEnd(lengthBytes);
+        checkedPositionAfter(lengthBytes);
         if (!malformed) {
             position += lengthBytes;
         }
@@ -55,7 +55,7 @@ final class VarintReader {
      * Returns the position that lies {@code lengthBytes} after the current one, without advancing. Marks the input as
      * malformed if that position is beyond the end of the range.
      */
-    int sectionEnd(int lengthBytes) {
+    int checkedPositionAfter(int lengthBytes) {
         if (malformed || lengthBytes > endPosition - position) {
             malformed = true;
             return position;

@@ -10,11 +10,11 @@ import io.grpc.MethodDescriptor;
 /** The gRPC method descriptors of the {@code Bulk} streaming service, with custom marshallers for each side. */
 public final class ProduceFetchRpcDescriptors {
 
-    public static final MethodDescriptor<OutboundProduceRequest, ProduceResponse> PRODUCE_CLIENT =
+    public static final MethodDescriptor<OutboundProduceRequest, ProduceResponse> CLIENT_SIDE_PRODUCE_METHOD =
             getProduceMethod().toBuilder(new Marshaller(), getProduceMethod().getResponseMarshaller())
                     .build();
 
-    public static final MethodDescriptor<InboundProduceRequest, ProduceResponse> PRODUCE_SERVER =
+    public static final MethodDescriptor<InboundProduceRequest, ProduceResponse> SERVER_SIDE_PRODUCE_METHOD =
             getProduceMethod().toBuilder(
                             new IncomingMarshaller<>(InboundProduceRequest::read),
                             getProduceMethod().getResponseMarshaller())

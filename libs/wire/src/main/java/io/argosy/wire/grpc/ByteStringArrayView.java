@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  */
 public final class ByteStringArrayView extends ByteOutput {
 
-    private ByteBuffer lastPart = ByteBuffer.allocate(0);
+    private ByteBuffer lastWrittenFragment = ByteBuffer.allocate(0);
 
     private ByteStringArrayView() {}
 
@@ -27,12 +27,14 @@ public final class ByteStringArrayView extends ByteOutput {
         } catch (IOException e) {
             throw new AssertionError("this class does no I/O", e);
         }
-        return view.lastPart.remaining() == bytes.size() ? view.lastPart : bytes.asReadOnlyByteBuffer();
+        return view.lastWrittenFragment.remaining() == bytes.size()
+                ? view.lastWrittenFragment
+                : bytes.asReadOnlyByteBuffer();
     }
 
     @Override
     public void writeLazy(byte[] array, int offset, int length) {
-        lastPart = ByteBuffer.wrap(array, offset, length).slice();
+        lastWrittenFragment = ByteBuffer.wrap(array, offset, length).slice();
     }
 
     // This callback and the three below do nothing, because protobuf does not pass them an array that may be kept. In

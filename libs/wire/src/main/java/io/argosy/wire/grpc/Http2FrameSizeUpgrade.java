@@ -22,7 +22,7 @@ public final class Http2FrameSizeUpgrade {
      * part of the frame stays allocated. The first and the last of those buffers can each hold almost a frame's worth
      * of other data, hence the factor of three.
      */
-    public static final int RETAINED_BYTES_MAX = 3 * FRAME_BYTES;
+    public static final int PARTIAL_FRAME_MEMORY_BYTES_MAX = 3 * FRAME_BYTES;
 
     /**
      * Socket reads shorter than this are copied into one buffer, so that a slow sender cannot make the server retain a
@@ -48,7 +48,7 @@ public final class Http2FrameSizeUpgrade {
      * Prepares a connection so that large HTTP/2 frames can be enabled later. Must be called before the connection's
      * first read, after which Netty no longer lets the sizing of read buffers be replaced.
      */
-    public static Http2FrameSizeUpgrade prepare(Channel channel, Http2ConnectionHandler http2) {
+    public static Http2FrameSizeUpgrade prepareConnection(Channel channel, Http2ConnectionHandler http2) {
         Http2FrameSizeUpgrade frames = new Http2FrameSizeUpgrade(channel, http2);
         channel.config().setRecvByteBufAllocator(frames.new ReadSizes());
         return frames;

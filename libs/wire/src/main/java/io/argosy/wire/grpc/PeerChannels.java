@@ -44,7 +44,7 @@ public final class PeerChannels implements AutoCloseable {
      */
     private static final int CONNECT_TIMEOUT_MILLIS = 1500;
 
-    private final Function<InetSocketAddress, NettyChannelBuilder> builders;
+    private final Function<InetSocketAddress, NettyChannelBuilder> channelBuilderFactory;
     private final Function<Channel, CompletableFuture<Void>> authenticator;
     private final Map<InetSocketAddress, Connection> connections = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -56,9 +56,9 @@ public final class PeerChannels implements AutoCloseable {
 
     /** @param authenticator runs the handshake that authenticates a channel's current connection */
     public PeerChannels(
-            Function<InetSocketAddress, NettyChannelBuilder> builders,
+            Function<InetSocketAddress, NettyChannelBuilder> channelBuilderFactory,
             Function<Channel, CompletableFuture<Void>> authenticator) {
-        this.builders = builders;
+        this.channelBuilderFactory = channelBuilderFactory;
         this.authenticator = authenticator;
     }
 
@@ -140,7 +140,8 @@ public final class PeerChannels implements AutoCloseable {
         private final AtomicReference<@Nullable CompletableFuture<Channel>> handshake = new AtomicReference<>();
 
         Connection(InetSocketAddress address) {
-            channel = builders.apply(address)
+            channel = channelBuilderFactory
+                    .apply(address)
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                     .build();
             // Start connecting, so that the state IDLE always means a lost connection.

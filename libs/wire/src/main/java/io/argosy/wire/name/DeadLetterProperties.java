@@ -45,7 +45,7 @@ public final class DeadLetterProperties {
             Set.of(ORIGIN_TOPIC, ORIGIN_MESSAGE_ID, ORIGIN_QUEUE, ORIGIN_OFFSET, RETRY_TOPIC);
 
     /** The properties that are removed from a dead-letter message when it is redriven. */
-    public static final Set<String> REMOVED_ON_REDRIVE = Stream.concat(
+    public static final Set<String> PROPERTIES_REMOVED_ON_REDRIVE = Stream.concat(
                     ORIGIN_PROPERTIES.stream(), Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND))
             .collect(Collectors.toUnmodifiableSet());
 

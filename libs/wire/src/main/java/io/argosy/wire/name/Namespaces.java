@@ -43,7 +43,7 @@ public final class Namespaces {
     }
 
     /** Returns the namespace if it has its own topics and consumer groups, and otherwise an empty string. */
-    public String isolated(String namespace) {
+    public String namespaceIfIsolated(String namespace) {
         return isolatedNamespaces.contains(namespace) ? namespace : "";
     }
 
@@ -52,7 +52,7 @@ public final class Namespaces {
      * added as a prefix only if that namespace is configured as isolated.
      */
     public String fullName(String namespace, String name) {
-        return join(isolated(namespace), name);
+        return join(namespaceIfIsolated(namespace), name);
     }
 
     /**
@@ -62,32 +62,32 @@ public final class Namespaces {
      * @param name the name, which may already include the namespace
      */
     public static String join(String namespace, String name) {
-        int at = prefixStart(name);
+        int at = namespacePrefixStartIndex(name);
         return namespace.isEmpty() || name.length() == at || hasPrefixAt(namespace, name, at)
                 ? name
                 : name.substring(0, at) + namespace + SEPARATOR + name.substring(at);
     }
 
     /** Removes the namespace's prefix from a topic or consumer group name, which reverses {@link #join}. */
-    public static String stripPrefix(String namespace, String full) {
-        int at = prefixStart(full);
-        return !namespace.isEmpty() && hasPrefixAt(namespace, full, at)
-                ? full.substring(0, at) + full.substring(at + namespace.length() + 1)
-                : full;
+    public static String stripPrefix(String namespace, String fullName) {
+        int at = namespacePrefixStartIndex(fullName);
+        return !namespace.isEmpty() && hasPrefixAt(namespace, fullName, at)
+                ? fullName.substring(0, at) + fullName.substring(at + namespace.length() + 1)
+                : fullName;
     }
 
     /**
      * Returns the namespace prefix of a topic or consumer group name. Returns an empty string if the name has none, or
      * the cluster does not isolate that namespace.
      */
-    public String of(String full) {
-        return isolated(prefixOf(full));
+    public String isolatedNamespaceOf(String fullName) {
+        return namespaceIfIsolated(prefixOf(fullName));
     }
 
     /** Returns the namespace prefix of a name, whether or not that namespace is isolated; empty if there is none. */
-    public static String prefixOf(String full) {
-        int begin = prefixStart(full);
-        return full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
+    public static String prefixOf(String fullName) {
+        int begin = namespacePrefixStartIndex(fullName);
+        return fullName.substring(begin, Math.max(begin, fullName.indexOf(SEPARATOR, begin)));
     }
 
     private static boolean hasPrefixAt(String namespace, String name, int at) {
@@ -99,7 +99,7 @@ public final class Namespaces {
      * Returns the index at which a namespace prefix would start in the name: after {@code %DLQ%} or {@code %RETRY%} if
      * the name starts with one of them, and otherwise 0.
      */
-    private static int prefixStart(String name) {
+    private static int namespacePrefixStartIndex(String name) {
         if (name.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             return ResourceNames.DEAD_LETTER_PREFIX.length();
         }

@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param arrivalMillis the time at which the call or stream reached this server; 0 on ports without client authentication
  * @param forwarded whether another server of the cluster forwarded the call
  * @param plaintext whether the client of a forwarded call connected without TLS
- * @param remote whether the client, or a server that forwarded its call, is on another machine
+ * @param fromRemoteHost whether the client, or a server that forwarded its call, is on another machine
  */
 public record ClientHeaders(
         String clientId,
@@ -36,7 +36,7 @@ public record ClientHeaders(
         long arrivalMillis,
         boolean forwarded,
         boolean plaintext,
-        boolean remote) {
+        boolean fromRemoteHost) {
 
     /** Clients build their ID from a host name of up to 253 characters and a few numbers. */
     public static final int CLIENT_ID_CHARS_MAX = 512;
@@ -99,7 +99,7 @@ public record ClientHeaders(
      * The value of the {@link #FORWARDED} header if the original client of a forwarded call connected without TLS.
      * Older servers never send this value.
      */
-    private static final String PLAINTEXT = "plaintext";
+    private static final String FORWARDED_WITHOUT_TLS_VALUE = "plaintext";
 
     /**
      * The header of an admin request on a client port that names the replica that must respond. Behind a load balancer
@@ -124,7 +124,7 @@ public record ClientHeaders(
                 millisHeader(metadata, CERT_ISSUED_MILLIS),
                 millisHeader(metadata, ARRIVAL_MILLIS),
                 metadata.containsKey(FORWARDED),
-                stringHeader(metadata, FORWARDED).equals(PLAINTEXT),
+                stringHeader(metadata, FORWARDED).equals(FORWARDED_WITHOUT_TLS_VALUE),
                 Boolean.parseBoolean(stringHeader(metadata, REMOTE)));
     }
 
@@ -150,8 +150,8 @@ public record ClientHeaders(
         }
         // Forward the client's user agent in a separate header, because gRPC overwrites the standard user-agent header.
         metadata.put(ORIGINAL_USER_AGENT, userAgent);
-        metadata.put(FORWARDED, encrypted ? "true" : PLAINTEXT);
-        metadata.put(REMOTE, Boolean.toString(remote));
+        metadata.put(FORWARDED, encrypted ? "true" : FORWARDED_WITHOUT_TLS_VALUE);
+        metadata.put(REMOTE, Boolean.toString(fromRemoteHost));
         return metadata;
     }
 

@@ -22,7 +22,7 @@ public final class ConsumerFailureText {
      * The input was already truncated at {@link #CHARS_MAX}. Two similar errors with numbers of different lengths
      * therefore end at different words. Truncating again at this much shorter length removes that difference.
      */
-    private static final int KIND_CHARS_MAX = 200;
+    private static final int FAILURE_KIND_CHARS_MAX = 200;
 
     /**
      * The protobuf field number under which the failure text is added to a ChangeInvisibleDuration request. It is far
@@ -51,7 +51,7 @@ public final class ConsumerFailureText {
      * Matches the numbers to mask in an error text, including their sign and separators, as in dates and amounts.
      * Capture group 1 matches exception names, which stay unmasked even if they contain digits.
      */
-    private static final Pattern VARIABLE_PARTS =
+    private static final Pattern NUMBERS_TO_MASK =
             Pattern.compile("(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER_REGEX
                     + "(?:[-.,:/_]" + NUMBER_REGEX + ")*)");
 
@@ -59,8 +59,9 @@ public final class ConsumerFailureText {
      * Matches the addresses to mask in an error text: an email address, the path of a URL, or an absolute file path.
      * Capture group 1 holds the URL up to the end of its host.
      */
-    private static final Pattern ADDRESS = Pattern.compile("[\\p{IsLatin}\\d._%+-]++@[\\w-]++(?:\\.[\\w-]++)++"
-            + "|(://[^\\s/]*+/)" + PATH_REGEX + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH_REGEX);
+    private static final Pattern EMAILS_AND_PATHS_TO_MASK =
+            Pattern.compile("[\\p{IsLatin}\\d._%+-]++@[\\w-]++(?:\\.[\\w-]++)++" + "|(://[^\\s/]*+/)" + PATH_REGEX
+                    + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH_REGEX);
 
     private ConsumerFailureText() {}
 
@@ -108,11 +109,13 @@ public final class ConsumerFailureText {
 
     /** Replaces numbers, IDs and addresses by {@code #}, so that similar failures compare equal. */
     public static String failureKindOf(String failure) {
-        String general = ADDRESS.matcher(failure).replaceAll("$1#");
-        return truncate(VARIABLE_PARTS.matcher(general).replaceAll(ConsumerFailureText::maskMatch), KIND_CHARS_MAX);
+        String general = EMAILS_AND_PATHS_TO_MASK.matcher(failure).replaceAll("$1#");
+        return truncate(
+                NUMBERS_TO_MASK.matcher(general).replaceAll(ConsumerFailureText::maskUnlessExceptionName),
+                FAILURE_KIND_CHARS_MAX);
     }
 
-    private static String maskMatch(MatchResult found) {
+    private static String maskUnlessExceptionName(MatchResult found) {
         return found.group(1) == null ? "#" : Matcher.quoteReplacement(found.group());
     }
 

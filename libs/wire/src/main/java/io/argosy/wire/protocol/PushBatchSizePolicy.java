@@ -25,7 +25,7 @@ public final class PushBatchSizePolicy {
      * The client requests less when its cache is short of room. So a request for the full size proves that the response
      * will not fill the cache, which would pause the client.
      */
-    public static final int ANNOUNCED_BATCH_SIZE = MESSAGES_MAX + 1;
+    public static final int BATCH_SIZE_ADVERTISED_TO_CLIENT = MESSAGES_MAX + 1;
 
     private PushBatchSizePolicy() {}
 
@@ -34,6 +34,6 @@ public final class PushBatchSizePolicy {
     }
 
     public static boolean isLargeBatchRequested(ReceiveMessageRequest request) {
-        return request.getAutoRenew() && request.getBatchSize() == ANNOUNCED_BATCH_SIZE;
+        return request.getAutoRenew() && request.getBatchSize() == BATCH_SIZE_ADVERTISED_TO_CLIENT;
     }
 }

@@ -33,7 +33,8 @@ public final class RequestNamespaceResolver {
     private static final Set<String> NAME_FIELDS = Set.of("topic", "group");
 
     /** Caches the fields of each message type that hold a topic or consumer group name, directly or nested. */
-    private static final Map<Descriptor, List<FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
+    private static final Map<Descriptor, List<FieldDescriptor>> RESOURCE_NAME_FIELDS_BY_TYPE =
+            new ConcurrentHashMap<>();
 
     private RequestNamespaceResolver() {}
 
@@ -46,7 +47,7 @@ public final class RequestNamespaceResolver {
     public record Qualified<M>(M request, String isolatedNamespace, boolean mixedNamespaces) {
 
         /** The error status for a request that refers to more than one namespace. */
-        public static final Status MIXED_NAMESPACES = Statuses.of(
+        public static final Status MIXED_NAMESPACES_ERROR = Statuses.of(
                 Code.BAD_REQUEST, "the request names more than one namespace: send a request for each of them");
     }
 
@@ -62,8 +63,9 @@ public final class RequestNamespaceResolver {
         }
         try {
             boolean sends = method == ClientRpcMethod.SEND_MESSAGE || method == ClientRpcMethod.SEND_TOGETHER;
-            Qualified<String> ofMessages =
-                    sends ? messagesNamespace(request, header, namespaces) : new Qualified<>(header, header, false);
+            Qualified<String> ofMessages = sends
+                    ? namespaceOfSendRequest(request, header, namespaces)
+                    : new Qualified<>(header, header, false);
             if (method == ClientRpcMethod.SEND_MESSAGE) {
                 return new Qualified<>(request, ofMessages.isolatedNamespace, ofMessages.mixedNamespaces);
             }
@@ -86,7 +88,7 @@ public final class RequestNamespaceResolver {
         rewriter.visitFields(named);
         return new Qualified<>(
                 rewriter.changed ? (M) named.build() : request,
-                namespaces.isolated(rewriter.namespace),
+                namespaces.namespaceIfIsolated(rewriter.namespace),
                 rewriter.mixedNamespaces);
     }
 
@@ -104,17 +106,19 @@ public final class RequestNamespaceResolver {
      * Returns the namespace of the first message in a send request, and whether any other message belongs to a
      * different namespace. Reads only the topic of each message and skips the other fields, which can be large.
      */
-    private static Qualified<String> messagesNamespace(ByteString request, String header, Namespaces namespaces)
+    private static Qualified<String> namespaceOfSendRequest(ByteString request, String header, Namespaces namespaces)
             throws IOException {
         CodedInputStream in = request.newCodedInput();
         if (!seekField(in, MESSAGES_FIELD)) {
-            return new Qualified<>(header, namespaces.isolated(header), false);
+            return new Qualified<>(header, namespaces.namespaceIfIsolated(header), false);
         }
         String first = nextMessageNamespace(in, header);
-        String apart = namespaces.isolated(first);
+        String apart = namespaces.namespaceIfIsolated(first);
         boolean ofSeveral = false;
         while (seekField(in, MESSAGES_FIELD)) {
-            ofSeveral |= !namespaces.isolated(nextMessageNamespace(in, header)).equals(apart);
+            ofSeveral |= !namespaces
+                    .namespaceIfIsolated(nextMessageNamespace(in, header))
+                    .equals(apart);
         }
         return new Qualified<>(first, apart, ofSeveral);
     }
@@ -163,8 +167,8 @@ public final class RequestNamespaceResolver {
         return false;
     }
 
-    private static List<FieldDescriptor> fields(Descriptor type) {
-        List<FieldDescriptor> known = FIELDS.get(type);
+    private static List<FieldDescriptor> resourceNameFieldsOf(Descriptor type) {
+        List<FieldDescriptor> known = RESOURCE_NAME_FIELDS_BY_TYPE.get(type);
         if (known == null) {
             known = new ArrayList<>();
             for (FieldDescriptor field : type.getFields()) {
@@ -172,7 +176,7 @@ public final class RequestNamespaceResolver {
                     known.add(field);
                 }
             }
-            FIELDS.put(type, List.copyOf(known));
+            RESOURCE_NAME_FIELDS_BY_TYPE.put(type, List.copyOf(known));
         }
         return known;
     }
@@ -190,7 +194,7 @@ public final class RequestNamespaceResolver {
         Descriptor type = field.getMessageType();
         return type.equals(Resource.getDescriptor())
                 || (!type.equals(io.argosy.proto.v2.Message.getDescriptor())
-                        && !fields(type).isEmpty());
+                        && !resourceNameFieldsOf(type).isEmpty());
     }
 
     /** Traverses one request and adds the client's namespace to its topic and consumer group names. */
@@ -209,7 +213,7 @@ public final class RequestNamespaceResolver {
         }
 
         void visitFields(Message.Builder builder) {
-            for (FieldDescriptor field : fields(builder.getDescriptorForType())) {
+            for (FieldDescriptor field : resourceNameFieldsOf(builder.getDescriptorForType())) {
                 if (field.isRepeated()) {
                     for (int i = 0; i < builder.getRepeatedFieldCount(field); i++) {
                         Object before = builder.getRepeatedField(field, i);
@@ -249,8 +253,8 @@ public final class RequestNamespaceResolver {
             if (!own.isEmpty()) {
                 // Ignore an empty namespace, because some clients set the namespace on only some of the topics and
                 // consumer groups in a request.
-                mixedNamespaces |=
-                        !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
+                mixedNamespaces |= !namespace.isEmpty()
+                        && !namespaces.namespaceIfIsolated(own).equals(namespaces.namespaceIfIsolated(namespace));
                 namespace = own;
             }
             String full = changed(resource.getName(), namespaces.fullName(own, resource.getName()));

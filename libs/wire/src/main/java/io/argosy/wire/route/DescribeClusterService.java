@@ -27,7 +27,7 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> reply) {
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder();
-        for (BrokerGroup group : source.routedGroupNames()) {
+        for (BrokerGroup group : source.allBrokerGroups()) {
             response.addGroups(toGroupView(group).setBatchVersion(source.newestAcceptedBatchVersion(group.name())));
         }
         for (RejectedReplica rejected : source.rejectedReplicas()) {

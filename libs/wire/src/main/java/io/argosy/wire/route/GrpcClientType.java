@@ -55,12 +55,12 @@ public enum GrpcClientType {
     }
 
     private final MultiAddressSupport multiAddress;
-    private final boolean liveReplicasOnly;
+    private final boolean routesMustOmitUnresponsiveReplicas;
     private final boolean bracketsIpv6;
 
-    GrpcClientType(MultiAddressSupport multiAddress, boolean liveReplicasOnly, boolean bracketsIpv6) {
+    GrpcClientType(MultiAddressSupport multiAddress, boolean routesMustOmitUnresponsiveReplicas, boolean bracketsIpv6) {
         this.multiAddress = multiAddress;
-        this.liveReplicasOnly = liveReplicasOnly;
+        this.routesMustOmitUnresponsiveReplicas = routesMustOmitUnresponsiveReplicas;
         this.bracketsIpv6 = bracketsIpv6;
     }
 
@@ -111,8 +111,8 @@ public enum GrpcClientType {
     }
 
     /** Returns whether routes must omit unresponsive replicas, which would delay this client for a long time. */
-    boolean liveReplicasOnly() {
-        return liveReplicasOnly;
+    boolean routesMustOmitUnresponsiveReplicas() {
+        return routesMustOmitUnresponsiveReplicas;
     }
 
     /** Returns whether routes must bracket IPv6 addresses, because the client only appends the port. */

@@ -72,7 +72,7 @@ public final class RouteEncoder {
      * differ in how often they repeat the replica's address. A restart changes the list, which makes clients resolve
      * the host name again ({@link #padAddressesToForceDnsRefresh}).
      */
-    private static final int ADDRESS_LIST_VARIANTS = 16;
+    private static final int SINGLE_REPLICA_ADDRESS_LIST_VARIANTS = 16;
 
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
@@ -83,7 +83,7 @@ public final class RouteEncoder {
     }
 
     /** Runs the callback once the topic's route is up to date; see {@link RouteSource#runWhenRouteIsFresh}. */
-    public void whenRouteFresh(Resource topic, Runnable callback) {
+    public void runWhenRouteIsFresh(Resource topic, Runnable callback) {
         source.runWhenRouteIsFresh(topic.getName(), callback);
     }
 
@@ -95,7 +95,7 @@ public final class RouteEncoder {
      *     client is not in an isolated namespace
      */
     public QueryRouteResponse queryRoute(Resource topic, String namespace, GrpcClientType caller) {
-        List<TopicQueues> placements = placements(topic.getName(), caller);
+        List<TopicQueues> placements = queuesPerBrokerGroup(topic.getName(), caller);
         if (placements.isEmpty()) {
             return QueryRouteResponse.newBuilder()
                     .setStatus(topicNotFound(topic.getName()))
@@ -149,7 +149,7 @@ public final class RouteEncoder {
      * @param namespace the client's namespace, as in {@link #queryRoute}
      */
     public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, GrpcClientType caller) {
-        List<TopicQueues> placements = placements(topic.getName(), caller);
+        List<TopicQueues> placements = queuesPerBrokerGroup(topic.getName(), caller);
         if (placements.isEmpty()) {
             return QueryAssignmentResponse.newBuilder()
                     .setStatus(topicNotFound(topic.getName()))
@@ -201,8 +201,8 @@ public final class RouteEncoder {
      * are never omitted: clients map a message to a queue by the number of queues, so omitting some would let a message
      * overtake earlier messages in the unavailable group.
      */
-    public List<TopicQueues> placements(String topic, GrpcClientType caller) {
-        List<TopicQueues> placements = makeDrainingReadOnly(placements(topic));
+    public List<TopicQueues> queuesPerBrokerGroup(String topic, GrpcClientType caller) {
+        List<TopicQueues> placements = makeDrainingGroupsReadOnly(queuesPerBrokerGroup(topic));
         if (placements.size() <= 1 || !caller.requiresAllBrokerGroupsReachable()) {
             return placements;
         }
@@ -217,8 +217,8 @@ public final class RouteEncoder {
      * Removes write permission from the queues of a broker group that is being drained before its removal, provided
      * that another broker group can accept the topic's new messages.
      */
-    private static List<TopicQueues> makeDrainingReadOnly(List<TopicQueues> placements) {
-        if (placements.size() <= 1 || placements.stream().noneMatch(TopicQueues::canTakeOverSends)) {
+    private static List<TopicQueues> makeDrainingGroupsReadOnly(List<TopicQueues> placements) {
+        if (placements.size() <= 1 || placements.stream().noneMatch(TopicQueues::canReplaceDrainingGroupForSends)) {
             return placements;
         }
         return placements.stream()
@@ -236,20 +236,21 @@ public final class RouteEncoder {
      * Returns the topic's existing queues. For a topic that can be auto-created, returns the queues that its first
      * message would create, without creating them (D18).
      */
-    private List<TopicQueues> placements(String topic) {
-        List<TopicQueues> placements = source.placements(topic);
+    private List<TopicQueues> queuesPerBrokerGroup(String topic) {
+        List<TopicQueues> placements = source.queuesPerBrokerGroup(topic);
         if (!placements.isEmpty() || !ResourceNames.isAutoCreatable(topic)) {
             return placements;
         }
         if (ResourceNames.isDlqTopic(topic)) {
             // Each broker group creates a dead-letter topic with a single queue when it first needs that topic. Clients
             // can read the topic but not write to it.
-            return source.routedGroupNames().stream()
+            return source.allBrokerGroups().stream()
                     .map(group -> new TopicQueues(group, 1, List.of(MessageType.NORMAL), Permission.READ))
                     .toList();
         }
-        return brokerGroupForNewTopic(topic, source.routedGroupNames()).stream()
-                .map(group -> new TopicQueues(group, group.autoCreateQueues().orElseThrow(), TYPES_OF_NEW_TOPICS))
+        return brokerGroupForNewTopic(topic, source.allBrokerGroups()).stream()
+                .map(group -> new TopicQueues(
+                        group, group.autoCreatedTopicQueueCount().orElseThrow(), TYPES_OF_NEW_TOPICS))
                 .toList();
     }
 
@@ -263,7 +264,7 @@ public final class RouteEncoder {
                 .flatMap(group -> group.replicas().stream())
                 .anyMatch(Replica::usesLegacyAutoCreatePlacement);
         return TopicPlacementPolicy.rankGroups(topic, groups, BrokerGroup::name).stream()
-                .filter(group -> group.autoCreateQueues().isPresent())
+                .filter(group -> group.autoCreatedTopicQueueCount().isPresent())
                 .min(byName ? Comparator.comparing(BrokerGroup::name) : BrokerGroup.PREFERRED_FIRST);
     }
 
@@ -281,7 +282,8 @@ public final class RouteEncoder {
      * replica, so that they can fail over. Both forms work because every replica accepts requests for all queues.
      */
     static List<Broker> encodeBrokers(BrokerGroup group, GrpcClientType caller) {
-        List<Replica> replicas = distinctByAddress(caller.liveReplicasOnly() ? liveReplicas(group) : group.replicas());
+        List<Replica> replicas =
+                distinctByAddress(caller.routesMustOmitUnresponsiveReplicas() ? liveReplicas(group) : group.replicas());
         if (replicas.size() == 1 || caller.acceptsMultipleAddresses(areIpAddressesOfSameFamily(replicas))) {
             List<Replica> order = caller == GrpcClientType.CPP ? leaderFirst(group, replicas) : replicas;
             return List.of(encodeBroker(group.name(), order, caller));
@@ -353,7 +355,7 @@ public final class RouteEncoder {
         List<Replica> all = new ArrayList<>(replicas);
         if (replicas.size() == 1) {
             all.addAll(Collections.nCopies(
-                    (int) Long.remainderUnsigned(processes, ADDRESS_LIST_VARIANTS), replicas.get(0)));
+                    (int) Long.remainderUnsigned(processes, SINGLE_REPLICA_ADDRESS_LIST_VARIANTS), replicas.get(0)));
             return all;
         }
         for (int i = 0; i < DNS_REFRESH_PADDING_ADDRESSES && processes != 0; i++) {

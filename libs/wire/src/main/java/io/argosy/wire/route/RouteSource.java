@@ -17,26 +17,26 @@ import java.util.UUID;
 public interface RouteSource {
 
     /** Returns all known broker groups, sorted by name. */
-    List<BrokerGroup> routedGroupNames();
+    List<BrokerGroup> allBrokerGroups();
 
     /**
      * Returns the broker groups that are available, or all known groups if none is available. Filtering is needed
      * because a group that is down stays known for up to a day.
      */
     default List<BrokerGroup> availableGroups() {
-        List<BrokerGroup> all = routedGroupNames();
+        List<BrokerGroup> all = allBrokerGroups();
         List<BrokerGroup> answering =
                 all.stream().filter(BrokerGroup::available).toList();
         return answering.isEmpty() ? all : answering;
     }
 
     /** On a broker, returns only the broker's own broker group. On a name server, returns all broker groups. */
-    default List<BrokerGroup> localGroups() {
-        return routedGroupNames();
+    default List<BrokerGroup> localBrokerGroups() {
+        return allBrokerGroups();
     }
 
     /** On a broker, returns all broker groups except the broker's own. On a name server, returns an empty list. */
-    default List<BrokerGroup> otherGroups() {
+    default List<BrokerGroup> remoteBrokerGroups() {
         return List.of();
     }
 
@@ -57,11 +57,11 @@ public interface RouteSource {
     }
 
     /** Returns the topic's queues in each broker group, sorted by group name. Empty for an unknown topic. */
-    List<TopicQueues> placements(String topic);
+    List<TopicQueues> queuesPerBrokerGroup(String topic);
 
     /** Returns whether the topic is a FIFO topic in any broker group. Called for each remoting send request. */
     default boolean isFifo(String topic) {
-        for (TopicQueues place : placements(topic)) {
+        for (TopicQueues place : queuesPerBrokerGroup(topic)) {
             if (place.isFifo()) {
                 return true;
             }
@@ -70,7 +70,7 @@ public interface RouteSource {
     }
 
     /**
-     * Runs the callback once the topic's route ({@link #placements}) is up to date, which is normally immediately. If this
+     * Runs the callback once the topic's route ({@link #queuesPerBrokerGroup}) is up to date, which is normally immediately. If this
      * server does not know the topic but other servers may, the callback runs later on another thread.
      */
     default void runWhenRouteIsFresh(String topic, Runnable callback) {
@@ -99,7 +99,7 @@ public interface RouteSource {
      * @param leader the leader's replica ID, or empty if no leader is known
      * @param replicas the replicas in ascending ID order, which is part of the route and must be the same on all
      *     servers
-     * @param autoCreateQueues the queue count of auto-created topics, or empty if auto-creation is off
+     * @param autoCreatedTopicQueueCount the queue count of auto-created topics, or empty if auto-creation is off
      * @param draining whether the group is being drained, so that new messages and topics go to other groups
      * @param available whether the group is available: it accepts messages now, or will after an election
      */
@@ -109,7 +109,7 @@ public interface RouteSource {
             long term,
             Optional<Integer> leader,
             List<Replica> replicas,
-            Optional<Integer> autoCreateQueues,
+            Optional<Integer> autoCreatedTopicQueueCount,
             boolean draining,
             boolean available) {
         /**
@@ -159,13 +159,13 @@ public interface RouteSource {
         }
 
         /** Returns whether the group has several replicas and they all advertise one address, that of a load balancer. */
-        public boolean hasSharedAddress() {
+        public boolean replicasShareOneAddress() {
             return replicas.size() > 1
                     && replicas.stream().map(Replica::clientAddress).distinct().count() == 1;
         }
 
         public BrokerGroup asAvailable() {
-            return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreateQueues, draining, true);
+            return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreatedTopicQueueCount, draining, true);
         }
     }
 
@@ -220,7 +220,7 @@ public interface RouteSource {
         }
 
         /** Returns whether these queues can accept new messages in place of a broker group being drained. */
-        public boolean canTakeOverSends() {
+        public boolean canReplaceDrainingGroupForSends() {
             return !group.draining && canRedirectSends() && group.available();
         }
 

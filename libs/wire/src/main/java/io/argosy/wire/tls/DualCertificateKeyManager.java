@@ -39,7 +39,7 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
          * Returns a client TLS context that uses SNI to ask the server for this kind of certificate (CA-issued, or
          * derived from the cluster secret). Servers with a single certificate ignore the request.
          */
-        SslContext withSniRequest(SslContext client) {
+        SslContext clientContextRequestingViaSni(SslContext client) {
             return new DelegatingSslContext(client) {
                 @Override
                 protected void initEngine(SSLEngine engine) {

@@ -55,7 +55,7 @@ public final class PeerTls {
      * The servers whose client port has presented a certificate that proves the cluster secret. To prevent a downgrade,
      * no other kind of certificate is accepted from them afterward.
      */
-    private final Set<String> verifiedServers = ConcurrentHashMap.newKeySet();
+    private final Set<String> serversVerifiedByClusterSecret = ConcurrentHashMap.newKeySet();
 
     private volatile TlsContexts contexts;
 
@@ -66,7 +66,7 @@ public final class PeerTls {
     private String lastReloadError = "";
 
     private record TlsContexts(
-            SecretBoundCertificates secretBinding,
+            SecretBoundCertificates secretBoundCertificates,
             Content clusterSecretCertificate,
             SslContext serverContext,
             SslContext clientContext,
@@ -150,7 +150,7 @@ public final class PeerTls {
 
     /** Returns the fingerprints of the accepted cluster secrets, newest last. They are safe to disclose. */
     public List<ByteString> secretFingerprints() {
-        return contexts.secretBinding.fingerprints();
+        return contexts.secretBoundCertificates.fingerprints();
     }
 
     /**
@@ -202,8 +202,8 @@ public final class PeerTls {
                         .trustManager(trust)
                         .clientAuth(ClientAuth.REQUIRE)
                         .build(),
-                given.isEmpty() ? asClient : Kind.ISSUED.withSniRequest(asClient),
-                Kind.MARKED.withSniRequest(GrpcSslContexts.forClient()
+                given.isEmpty() ? asClient : Kind.ISSUED.clientContextRequestingViaSni(asClient),
+                Kind.MARKED.clientContextRequestingViaSni(GrpcSslContexts.forClient()
                         .keyManager(secretBound.key(), secretBound.certificates())
                         .trustManager(new ClientPortTrust(secretBinding))
                         .build()));
@@ -287,7 +287,7 @@ public final class PeerTls {
     }
 
     private boolean isClusterServer(X509Certificate certificate) {
-        return contexts.secretBinding.isSecretBound(certificate);
+        return contexts.secretBoundCertificates.isSecretBound(certificate);
     }
 
     /**
@@ -298,10 +298,10 @@ public final class PeerTls {
      */
     private final class ClientPortTrust extends BaseTrustManager {
 
-        private final SecretBoundCertificates secretBinding;
+        private final SecretBoundCertificates secretBoundCertificates;
 
-        ClientPortTrust(SecretBoundCertificates secretBinding) {
-            this.secretBinding = secretBinding;
+        ClientPortTrust(SecretBoundCertificates secretBoundCertificates) {
+            this.secretBoundCertificates = secretBoundCertificates;
         }
 
         @Override
@@ -314,9 +314,9 @@ public final class PeerTls {
                 throws CertificateException {
             String server = engine.map(dialed -> dialed.getPeerHost() + ":" + dialed.getPeerPort())
                     .orElse("");
-            if (secretBinding.isSecretBound(chain[0])) {
-                verifiedServers.add(server);
-            } else if (verifiedServers.contains(server)) {
+            if (secretBoundCertificates.isSecretBound(chain[0])) {
+                serversVerifiedByClusterSecret.add(server);
+            } else if (serversVerifiedByClusterSecret.contains(server)) {
                 // The status UNAVAILABLE makes callers try other replicas.
                 throw SecretBoundCertificates.rejection(
                         Status.UNAVAILABLE,

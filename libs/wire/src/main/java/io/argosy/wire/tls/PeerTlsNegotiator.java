@@ -121,7 +121,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
         @Override
         public void handlerAdded(ChannelHandlerContext channel) {
-            frameSizeUpgrade = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
+            frameSizeUpgrade = Http2FrameSizeUpgrade.prepareConnection(channel.channel(), grpcHandler);
             channel.pipeline().addFirst(connectionGuard);
         }
 
@@ -142,7 +142,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
                 reject(channel, false, now, TLS_REQUIRED_TEXT);
                 return;
             }
-            accept(channel, serverTls(new BulkDecryptTlsContext(now)).newHandler(grpcHandler));
+            installNextHandler(
+                    channel, serverTls(new BulkDecryptTlsContext(now)).newHandler(grpcHandler));
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             SocketAddress address = channel.channel().remoteAddress();
             var unused = tls.handshakeFuture().addListener(handshake -> {

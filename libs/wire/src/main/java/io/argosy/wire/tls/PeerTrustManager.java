@@ -16,36 +16,40 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 final class PeerTrustManager extends BaseTrustManager {
 
-    private final X509ExtendedTrustManager caTrust;
-    private final Optional<SecretBoundCertificates> secretBinding;
+    private final X509ExtendedTrustManager caTrustManager;
+    private final Optional<SecretBoundCertificates> secretBoundCertificates;
     private final X509Certificate[] issuers;
 
     /**
      * Creates a trust manager for the given CAs.
      *
-     * @param secretBinding verifies self-signed certificates that prove the cluster secret; empty if only CA-issued certificates
+     * @param secretBoundCertificates verifies self-signed certificates that prove the cluster secret; empty if only CA-issued certificates
      *     are accepted
      * @param marked any one of those self-signed certificates, from which their common issuer name is taken
      */
     PeerTrustManager(
-            List<X509Certificate> authorities, Optional<SecretBoundCertificates> secretBinding, X509Certificate marked)
+            List<X509Certificate> authorities,
+            Optional<SecretBoundCertificates> secretBoundCertificates,
+            X509Certificate marked)
             throws GeneralSecurityException {
-        this.caTrust = BaseTrustManager.of(authorities);
-        this.secretBinding = secretBinding;
+        this.caTrustManager = BaseTrustManager.of(authorities);
+        this.secretBoundCertificates = secretBoundCertificates;
         List<X509Certificate> known = new ArrayList<>(authorities);
-        secretBinding.ifPresent(counts -> known.add(marked));
+        secretBoundCertificates.ifPresent(counts -> known.add(marked));
         this.issuers = known.toArray(X509Certificate[]::new);
     }
 
     private boolean isDerivedFromClusterSecret(X509Certificate[] chain) {
-        return secretBinding.filter(counts -> counts.isSecretBound(chain[0])).isPresent();
+        return secretBoundCertificates
+                .filter(counts -> counts.isSecretBound(chain[0]))
+                .isPresent();
     }
 
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
         if (!isDerivedFromClusterSecret(chain)) {
             try {
-                caTrust.checkClientTrusted(chain, keyType);
+                caTrustManager.checkClientTrusted(chain, keyType);
             } catch (CertificateException e) {
                 throw rejection(e);
             }
@@ -56,7 +60,7 @@ final class PeerTrustManager extends BaseTrustManager {
     void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine) throws CertificateException {
         if (!isDerivedFromClusterSecret(chain)) {
             try {
-                caTrust.checkServerTrusted(
+                caTrustManager.checkServerTrusted(
                         chain,
                         keyType,
                         engine.orElseThrow(() -> new CertificateException("the address of the peer is unknown")));

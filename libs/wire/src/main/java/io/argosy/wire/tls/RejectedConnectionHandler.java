@@ -25,7 +25,7 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
 
     private final String reason;
     private int skippedBytes = PREFACE_BYTES;
-    private boolean prefaceHandled;
+    private boolean http2PrefaceHandled;
 
     /** Creates a handler that fails every gRPC call with the given error message, which must be ASCII. */
     RejectedConnectionHandler(String reason) {
@@ -34,8 +34,8 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (!prefaceHandled) {
-            prefaceHandled = true;
+        if (!http2PrefaceHandled) {
+            http2PrefaceHandled = true;
             writeFrame(context, SETTINGS_FRAME_TYPE, 0, 0, context.alloc().buffer());
         }
         int skipped = Math.min(skippedBytes, in.readableBytes());

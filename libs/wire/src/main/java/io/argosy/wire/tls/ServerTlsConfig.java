@@ -50,7 +50,7 @@ public record ServerTlsConfig(
      * @param forPeers the hosts at which other servers and tools reach this server
      * @param forClients the hosts at which clients reach this server
      */
-    public List<String> warnings(List<String> forPeers, List<String> forClients)
+    public List<String> certificateWarnings(List<String> forPeers, List<String> forClients)
             throws IOException, GeneralSecurityException {
         List<String> warnings = new ArrayList<>();
         if (peerFiles.isPresent()) {

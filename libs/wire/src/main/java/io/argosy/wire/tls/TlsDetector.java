@@ -28,7 +28,7 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
 
     private ProtocolNegotiationEvent negotiation = InternalProtocolNegotiationEvent.getDefault();
 
-    /** Handles the detected protocol. An implementation must call either {@link #accept} or {@link #reject}. */
+    /** Handles the detected protocol. An implementation must call either {@link #installNextHandler} or {@link #reject}. */
     protected abstract void onDetected(ChannelHandlerContext channel, boolean encrypted);
 
     /**
@@ -49,7 +49,7 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
         return event;
     }
 
-    protected final void accept(ChannelHandlerContext channel, ChannelHandler next) {
+    protected final void installNextHandler(ChannelHandlerContext channel, ChannelHandler next) {
         channel.pipeline().addAfter(channel.name(), null, next);
         channel.fireUserEventTriggered(negotiation);
     }

@@ -16,7 +16,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /** Accepts, on a client port, user certificates from the configured CA and those of this cluster's servers. */
 final class UserCertTrustManager extends BaseTrustManager {
 
-    private final X509ExtendedTrustManager caTrust;
+    private final X509ExtendedTrustManager caTrustManager;
     private final Predicate<X509Certificate> isServerCertificate;
 
     /**
@@ -26,7 +26,7 @@ final class UserCertTrustManager extends BaseTrustManager {
      */
     UserCertTrustManager(List<X509Certificate> authorities, Predicate<X509Certificate> isServerCertificate)
             throws GeneralSecurityException {
-        this.caTrust = BaseTrustManager.of(authorities);
+        this.caTrustManager = BaseTrustManager.of(authorities);
         this.isServerCertificate = isServerCertificate;
     }
 
@@ -54,7 +54,7 @@ final class UserCertTrustManager extends BaseTrustManager {
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
         if (!isServerCertificate.test(chain[0])) {
-            caTrust.checkClientTrusted(chain, keyType);
+            caTrustManager.checkClientTrusted(chain, keyType);
         }
     }
 

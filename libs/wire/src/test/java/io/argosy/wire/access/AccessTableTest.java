@@ -69,22 +69,23 @@ class AccessTableTest {
     }
 
     @Test
-    void usersWithoutSecretsAreRejectedWithoutBlamingTheClusterSecret() {
+    void userWithoutASecretIsRejectedAsAnUnknownAccessKey() {
         AccessTable withoutSecrets = AccessTable.of(
                 ClusterSettings.newBuilder().addUsers(user("shop")).build(), CLUSTER);
 
         assertThat(withoutSecrets.canVerifySignatures()).isTrue();
         assertThat(withoutSecrets
-                        .identify(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
+                        .identifyCaller(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
                         .isUnknownKey())
                 .isTrue();
     }
 
     @Test
     void permissionArgumentsAreShellQuoted() {
-        assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toCliArguments())
+        assertThat(AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, "orders")
+                        .toCliArguments())
                 .isEqualTo("publish topic:orders");
-        assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders|eu")
+        assertThat(AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, "orders|eu")
                         .toCliArguments())
                 .isEqualTo("publish \"topic:orders|eu\"");
     }
@@ -92,26 +93,27 @@ class AccessTableTest {
     @Test
     void cachedSignatureIsValidOnlyForTheSameRequest() {
         String header = authorizationHeader("shop", SIGNATURE);
-        assertThat(table.identify(header, SIGNED_DATE).user()).isEqualTo("shop");
+        assertThat(table.identifyCaller(header, SIGNED_DATE).user()).isEqualTo("shop");
 
-        assertThat(table.identify(header, "20260131T120001Z").isAuthenticated()).isFalse();
-        assertThat(table.identify(header, SIGNED_DATE).user()).isEqualTo("shop");
+        assertThat(table.identifyCaller(header, "20260131T120001Z").isAuthenticated())
+                .isFalse();
+        assertThat(table.identifyCaller(header, SIGNED_DATE).user()).isEqualTo("shop");
         assertThat(AccessTable.of(settings.toBuilder().removeUsers(0).build(), CLUSTER)
-                        .identify(header, SIGNED_DATE)
+                        .identifyCaller(header, SIGNED_DATE)
                         .isAuthenticated())
                 .isFalse();
     }
 
     @Test
     void everySecretOfAUserWorksWithEveryClientSignatureFormat() {
-        assertThat(table.identify(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
+        assertThat(table.identifyCaller(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
-        assertThat(table.identify(
+        assertThat(table.identifyCaller(
                                 authorizationHeader("shop//Rocketmq", SIGNATURE.toUpperCase(Locale.ROOT)), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
-        assertThat(table.identify(authorizationHeader("shop/cn-hangzhou/RocketMQ", SIGNATURE), SIGNED_DATE)
+        assertThat(table.identifyCaller(authorizationHeader("shop/cn-hangzhou/RocketMQ", SIGNATURE), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
     }
@@ -128,22 +130,22 @@ class AccessTableTest {
         String withMark = "12701955163d31ca724edc23984b058fbb2763fd";
 
         for (String user : new String[] {"marked", "shop"}) {
-            assertThat(marked.identify(authorizationHeader(user, SIGNATURE), SIGNED_DATE)
+            assertThat(marked.identifyCaller(authorizationHeader(user, SIGNATURE), SIGNED_DATE)
                             .user())
                     .isEqualTo(user);
-            assertThat(marked.identify(authorizationHeader(user, withMark), SIGNED_DATE)
+            assertThat(marked.identifyCaller(authorizationHeader(user, withMark), SIGNED_DATE)
                             .user())
                     .isEqualTo(user);
         }
-        assertThat(marked.identify(authorizationHeader("empty", SIGNATURE), SIGNED_DATE)
+        assertThat(marked.identifyCaller(authorizationHeader("empty", SIGNATURE), SIGNED_DATE)
                         .isAuthenticated())
                 .isFalse();
     }
 
     @Test
     void invalidSignatureIdentifiesNoUserAndReportsWhy() {
-        assertThat(table.identify("", "")).isEqualTo(AuthenticationResult.NONE);
-        assertThat(table.identify(authorizationHeader("", SIGNATURE), SIGNED_DATE))
+        assertThat(table.identifyCaller("", "")).isEqualTo(AuthenticationResult.NONE);
+        assertThat(table.identifyCaller(authorizationHeader("", SIGNATURE), SIGNED_DATE))
                 .isEqualTo(AuthenticationResult.NONE);
         for (String wrong : new String[] {
             authorizationHeader("shop", SIGNATURE.replace('0', '1') + "0"),
@@ -151,14 +153,14 @@ class AccessTableTest {
             authorizationHeader("other", SIGNATURE),
             "shop"
         }) {
-            AuthenticationResult identity = table.identify(wrong, SIGNED_DATE);
+            AuthenticationResult identity = table.identifyCaller(wrong, SIGNED_DATE);
             assertThat(identity.isAuthenticated()).as(wrong).isFalse();
             assertThat(identity.failureReason()).as(wrong).isNotBlank();
         }
-        assertThat(table.identify(authorizationHeader("shop", SIGNATURE), "20260131T120001Z")
+        assertThat(table.identifyCaller(authorizationHeader("shop", SIGNATURE), "20260131T120001Z")
                         .failureReason())
                 .isEqualTo("there is no user 'shop' with this secret");
-        assertThat(table.identify(authorizationHeader("gone", SIGNATURE), SIGNED_DATE)
+        assertThat(table.identifyCaller(authorizationHeader("gone", SIGNATURE), SIGNED_DATE)
                         .failureReason())
                 .isEqualTo("user 'gone' is disabled");
     }
@@ -175,7 +177,7 @@ class AccessTableTest {
     }
 
     private AuthenticationResult identifyByCertificate(String user) {
-        return table.identify(clientHeaders("", user, 1, 1));
+        return table.identifyCaller(clientHeaders("", user, 1, 1));
     }
 
     @Test
@@ -184,7 +186,7 @@ class AccessTableTest {
         assertThat(identifyByCertificate("gone").failureReason()).isEqualTo("user 'gone' is disabled");
         assertThat(identifyByCertificate("stranger").failureReason()).startsWith("there is no user 'stranger'");
         assertThat(identifyByCertificate("stranger").isUnknownKey()).isFalse();
-        assertThat(table.identify(clientHeaders(authorizationHeader("shop", "0000"), "shop", 1, 1))
+        assertThat(table.identifyCaller(clientHeaders(authorizationHeader("shop", "0000"), "shop", 1, 1))
                         .isAuthenticated())
                 .as("a wrong access key counts first")
                 .isFalse();
@@ -196,17 +198,18 @@ class AccessTableTest {
         since.getUsersBuilder(0).setCertificatesSinceMillis(5000);
         AccessTable later = AccessTable.of(since.build(), CLUSTER);
 
-        assertThat(later.identify(clientHeaders("", "shop", 4000, 1)).failureReason())
+        assertThat(later.identifyCaller(clientHeaders("", "shop", 4000, 1)).failureReason())
                 .contains("revoked", "'shop'");
-        assertThat(later.identify(clientHeaders("", "shop", 5000, 1)).user()).isEqualTo("shop");
-        assertThat(later.identify(clientHeaders(authorizationHeader("shop", SIGNATURE), "shop", 4000, 1))
+        assertThat(later.identifyCaller(clientHeaders("", "shop", 5000, 1)).user())
+                .isEqualTo("shop");
+        assertThat(later.identifyCaller(clientHeaders(authorizationHeader("shop", SIGNATURE), "shop", 4000, 1))
                         .user())
                 .isEqualTo("shop");
     }
 
     /** If an older version enabled access keys, clients keep working until an operator enforces expiry. */
     @Test
-    void signatureExpiryIsReportedBeforeItIsEnforced() {
+    void expiredSignatureIsOnlyReportedUntilExpiryIsEnforced() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
         ClientHeaders inTime = clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then);
         ClientHeaders dayLater = clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 86_400_000);
@@ -216,12 +219,12 @@ class AccessTableTest {
                 settings.toBuilder().setAccess(AccessMode.ACCESS_MODE_LOG).build(), CLUSTER);
 
         for (AccessTable table : new AccessTable[] {table, ending, logging}) {
-            assertThat(table.identify(inTime).user()).isEqualTo("shop");
+            assertThat(table.identifyCaller(inTime).user()).isEqualTo("shop");
         }
-        assertThat(table.identify(dayLater).user()).isEqualTo("shop");
+        assertThat(table.identifyCaller(dayLater).user()).isEqualTo("shop");
         for (AccessTable table : new AccessTable[] {ending, logging}) {
-            assertThat(table.identify(dayLater).isAuthenticated()).isFalse();
-            assertThat(table.identify(dayLater).failureReason()).startsWith("your clock differs by 24 hours");
+            assertThat(table.identifyCaller(dayLater).isAuthenticated()).isFalse();
+            assertThat(table.identifyCaller(dayLater).failureReason()).startsWith("your clock differs by 24 hours");
         }
     }
 
@@ -229,10 +232,11 @@ class AccessTableTest {
     void adminSignatureAlwaysExpires() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
 
-        assertThat(table.identifyOperator(clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 60_000))
+        assertThat(table.identifyAdminCaller(
+                                clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 60_000))
                         .user())
                 .isEqualTo("shop");
-        assertThat(table.identifyOperator(
+        assertThat(table.identifyAdminCaller(
                                 clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 20 * 60_000))
                         .failureReason())
                 .startsWith("your clock differs by 20 minutes");
@@ -241,45 +245,45 @@ class AccessTableTest {
     /** Java puts a question mark for each digit that is none of ASCII, and signs the digits. */
     @Test
     void nonAsciiDigitsInTheDateAreReported() {
-        assertThat(table.identify(authorizationHeader("shop", "0000"), "????????T??????Z")
+        assertThat(table.identifyCaller(authorizationHeader("shop", "0000"), "????????T??????Z")
                         .failureReason())
                 .contains("-Duser.language=en");
     }
 
     @Test
-    void unknownAccessKeysAreDistinguishedAndTruncated() {
-        AuthenticationResult madeUp = table.identify(authorizationHeader("x".repeat(6000), "00"), SIGNED_DATE);
+    void unknownAccessKeyIsFlaggedAndTruncatedInTheFailureReason() {
+        AuthenticationResult madeUp = table.identifyCaller(authorizationHeader("x".repeat(6000), "00"), SIGNED_DATE);
 
         assertThat(madeUp.isUnknownKey()).isTrue();
         assertThat(madeUp.failureReason()).hasSizeLessThan(200);
         assertThat(AuthenticationResult.NONE.isUnknownKey()).isFalse();
-        assertThat(table.identify(authorizationHeader("gone", SIGNATURE), SIGNED_DATE)
+        assertThat(table.identifyCaller(authorizationHeader("gone", SIGNATURE), SIGNED_DATE)
                         .isUnknownKey())
                 .isFalse();
     }
 
     @Test
     void wildcardGrantAppliesToEveryUser() {
-        assertThat(table.explainGrant("*", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
+        assertThat(table.explainGrant("*", AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                 .contains("* subscribe topic:news");
-        assertThat(table.explainGrant("*", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
+        assertThat(table.explainGrant("*", AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
                 .isEmpty();
     }
 
     @Test
     void userHasOwnAndWildcardPermissions() {
-        assertThat(table.allows("shop", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
+        assertThat(table.allows("shop", AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
                 .isTrue();
-        assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders-eu")))
+        assertThat(table.allows("shop", AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "orders-eu")))
                 .isFalse();
-        assertThat(table.allows("shop", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders")))
+        assertThat(table.allows("shop", AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, "orders")))
                 .isFalse();
-        assertThat(table.explainGrant("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
+        assertThat(table.explainGrant("shop", AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                 .contains("* subscribe topic:news");
-        assertThat(table.allows("root", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "any")))
+        assertThat(table.allows("root", AccessPermission.forAction(Action.PUBLISH, Resource.TOPIC, "any")))
                 .isTrue();
         for (String none : new String[] {"", "gone", "other"}) {
-            assertThat(table.allows(none, AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
+            assertThat(table.allows(none, AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                     .as(none)
                     .isFalse();
         }
@@ -293,15 +297,15 @@ class AccessTableTest {
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_DESCRIBE, "cluster"))
                 .build());
 
-        assertThat(operators.explainGrant("shop", AccessPermission.to(Action.DESCRIBE, Resource.TOPIC, "stock")))
+        assertThat(operators.explainGrant("shop", AccessPermission.forAction(Action.DESCRIBE, Resource.TOPIC, "stock")))
                 .contains("shop manage topic:stock");
-        assertThat(operators.allows("shop", AccessPermission.to(Action.DESCRIBE, Resource.GROUP, "a-b")))
+        assertThat(operators.allows("shop", AccessPermission.forAction(Action.DESCRIBE, Resource.GROUP, "a-b")))
                 .isTrue();
         assertThat(operators.allows("shop", AccessPermission.DESCRIBE_CLUSTER)).isTrue();
         for (AccessPermission none : new AccessPermission[] {
-            AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "stock"),
-            AccessPermission.to(Action.DESCRIBE, Resource.TOPIC, "orders-eu"),
-            AccessPermission.to(Action.DESCRIBE, Resource.GROUP, "billing"),
+            AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "stock"),
+            AccessPermission.forAction(Action.DESCRIBE, Resource.TOPIC, "orders-eu"),
+            AccessPermission.forAction(Action.DESCRIBE, Resource.GROUP, "billing"),
             AccessPermission.parse(Action.MANAGE, "cluster")
         }) {
             assertThat(operators.allows("shop", none)).as(none.toString()).isFalse();
@@ -312,9 +316,9 @@ class AccessTableTest {
 
     @Test
     void deadLetterTopicUsesThePermissionsOfItsConsumerGroup() {
-        assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%billing")))
+        assertThat(table.allows("shop", AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%billing")))
                 .isTrue();
-        assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%other")))
+        assertThat(table.allows("shop", AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%other")))
                 .isFalse();
     }
 
@@ -323,7 +327,7 @@ class AccessTableTest {
         AccessTable closed = AccessTable.of(settings, NEXT_SECRET);
 
         assertThat(closed.canVerifySignatures()).isFalse();
-        assertThat(closed.identify(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
+        assertThat(closed.identifyCaller(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
                         .failureReason())
                 .contains("argosy cluster rekey");
         List<ByteString> second = cipher.wrapKey(NEXT_SECRET, RANDOM);
@@ -333,7 +337,7 @@ class AccessTableTest {
     }
 
     @Test
-    void resourceIsATopicOrGroupWithOptionalWildcard() {
+    void permissionResourceMustBeATopicOrGroupWithAnOptionalWildcard() {
         assertThat(AccessPermission.parse(Action.PUBLISH, "topic:*").resourceText())
                 .isEqualTo("topic:*");
         for (String wrong : new String[] {

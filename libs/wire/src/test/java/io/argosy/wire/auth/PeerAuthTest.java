@@ -63,7 +63,7 @@ class PeerAuthTest {
     private static Server start(ClusterSecret secret) {
         NettyServerBuilder builder =
                 PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         builder.addService(MarshallerOverrides.withAliasingMarshaller(new Echo().bindService()));
         try {
             return builder.build().start();
@@ -155,7 +155,7 @@ class PeerAuthTest {
     }
 
     @Test
-    void rejectedCallAuthenticatesAndIsRetried() {
+    void callRejectedAsUnauthenticatedIsRetriedAfterAHandshake() {
         PeerProver prover = prover(SECRET);
         AtomicInteger handshakes = new AtomicInteger();
         // Skipping the first handshake has the same effect as a reconnect right after it.

@@ -149,7 +149,7 @@ class PeerCertificateAuthorityTest {
 
     private int startServer(PeerCredentials credentials, String address) throws IOException {
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(new InetSocketAddress(address, 0), 1 << 20);
-        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).enableTlsAndAuthentication(builder);
         Server server = builder.addService(new EchoIssuerService())
                 .intercept(new Sessions())
                 .build()
@@ -222,7 +222,7 @@ class PeerCertificateAuthorityTest {
                 RANDOM);
         PeerCredentials server = caCredentials(TlsUse.REQUIRED);
         List<String> rejected = new CopyOnWriteArrayList<>();
-        server.onRejection((address, reason) -> rejected.add(reason));
+        server.setPeerRejectionListener((address, reason) -> rejected.add(reason));
 
         assertThatThrownBy(() -> callAndGetIssuers(user, server))
                 .hasMessageContaining("the cluster secrets of the two sides differ");

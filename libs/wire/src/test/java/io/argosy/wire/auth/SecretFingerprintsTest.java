@@ -24,7 +24,7 @@ final class SecretFingerprintsTest {
     }
 
     @Test
-    void serversReportAcceptedSecretsAfterAReload() throws IOException {
+    void reportedFingerprintsMatchTheReloadedSecretFile() throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD_SECRET);
         PeerCredentials server = PeerCredentials.of(ClusterSecret.load(file), new SecureRandom());
         List<ByteString> old = fingerprintsOf(server);

@@ -127,7 +127,7 @@ class CompactBatchTest {
     }
 
     @Test
-    void batchHoldsOnlyHalfMessagesOrMessagesDueWithinOneSecond() {
+    void batchCannotMixHalfAndDelayedMessagesOrDueTimesASecondApart() {
         assertThat(builderWithDueTimes(0).acceptsDueTime(0)).isTrue();
         assertThat(builderWithDueTimes(0).acceptsDueTime(1)).isFalse();
         assertThat(builderWithDueTimes(1).acceptsDueTime(0)).isFalse();
@@ -241,12 +241,12 @@ class CompactBatchTest {
     }
 
     @Test
-    void stampingTimestampAndTopicKeepsTheChecksumValid() {
+    void settingTimestampAndTopicIdInTheHeaderKeepsTheChecksumValid() {
         ByteBuffer sent = mixedBatch();
         byte[] array = new byte[sent.remaining() + 5];
         sent.get(array, 5, array.length - 5);
 
-        CompactBatch.stampHeader(array, 5, 1234, 56);
+        CompactBatch.writeTimestampAndTopicId(array, 5, 1234, 56);
 
         CompactBatch batch =
                 assertValid(ByteBuffer.wrap(array, 5, array.length - 5)).batch();

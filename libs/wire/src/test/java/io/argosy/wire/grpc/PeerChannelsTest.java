@@ -185,7 +185,7 @@ class PeerChannelsTest {
     }
 
     @Test
-    void callsSucceedAfterDisconnectAndFailAfterClose() throws Exception {
+    void callsReconnectAfterDisconnectButFailAfterClose() throws Exception {
         startPeer();
         call().join();
 

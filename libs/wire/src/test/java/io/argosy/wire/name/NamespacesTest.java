@@ -21,10 +21,10 @@ class NamespacesTest {
 
     @Test
     void namespaceIsExtractedFromAFullName() {
-        assertThat(namespaces.of("shop%orders")).isEqualTo("shop");
-        assertThat(namespaces.of("%RETRY%shop%billing")).isEqualTo("shop");
+        assertThat(namespaces.isolatedNamespaceOf("shop%orders")).isEqualTo("shop");
+        assertThat(namespaces.isolatedNamespaceOf("%RETRY%shop%billing")).isEqualTo("shop");
         for (String name : List.of("orders", "stock%orders", "shop", "%DLQ%billing")) {
-            assertThat(namespaces.of(name)).isEmpty();
+            assertThat(namespaces.isolatedNamespaceOf(name)).isEmpty();
         }
     }
 

@@ -17,7 +17,7 @@ final class MessageBodyDecoderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void bodyIsDecompressedOnlyIfFlaggedIntactAndWithinTheSizeLimit(boolean gzip) throws IOException {
+    void bodyIsNotDecompressedIfIdentityEncodedTruncatedOrTooLarge(boolean gzip) throws IOException {
         ByteString body = ByteString.copyFromUtf8("x".repeat(100));
         ByteString.Output buffer = ByteString.newOutput();
         try (OutputStream out = gzip ? new GZIPOutputStream(buffer) : new DeflaterOutputStream(buffer)) {

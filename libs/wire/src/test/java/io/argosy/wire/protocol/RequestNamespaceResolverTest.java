@@ -85,7 +85,7 @@ class RequestNamespaceResolverTest {
     }
 
     @Test
-    void sentMessagesAreNotRewritten() {
+    void namespaceOfASendRequestIsResolvedWithoutRewritingTheRequest() {
         ByteString request = SendMessageRequest.newBuilder()
                 .addMessages(io.argosy.proto.v2.Message.newBuilder()
                         .setTopic(Resource.newBuilder().setName("t").setResourceNamespace("shop")))
@@ -138,7 +138,7 @@ class RequestNamespaceResolverTest {
     }
 
     @Test
-    void unparsableOrNonIsolatedRequestIsUnchanged() {
+    void requestIsUnchangedIfUnparsableOrOutsideIsolatedNamespaces() {
         ByteString broken = ByteString.copyFromUtf8("no protobuf");
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
             assertThat(RequestNamespaceResolver.qualify(method, broken, "shop", SHOP_NAMESPACE)

@@ -38,11 +38,11 @@ final class GrpcClientTypeTest {
     private static List<String> grpcTargets(List<Broker> brokers) {
         return brokers.stream()
                 .map(Broker::getEndpoints)
-                .map(endpoints -> prefix(endpoints.getScheme()) + formatAddresses(endpoints))
+                .map(endpoints -> addressSchemePrefix(endpoints.getScheme()) + formatAddresses(endpoints))
                 .toList();
     }
 
-    private static String prefix(AddressScheme scheme) {
+    private static String addressSchemePrefix(AddressScheme scheme) {
         return scheme == AddressScheme.IPv4 ? "ipv4:" : scheme == AddressScheme.IPv6 ? "ipv6:" : "dns:";
     }
 
@@ -98,7 +98,7 @@ final class GrpcClientTypeTest {
      * Over TLS, the gRPC of both asks all certificates for one name: that of the whole list, or of the first address.
      */
     @Test
-    void pythonAndNodeGetABrokerForEachReplicaOverTls() {
+    void pythonAndNodeJsTlsClientsSeeEachReplicaAsASeparateBroker() {
         for (GrpcClientType caller :
                 List.of(GrpcClientType.of("PYTHON", false, true), GrpcClientType.of("HTTP", true, true))) {
             assertThat(grpcTargets(brokers(IPV4_ADDRESSES, caller, 1)))
@@ -162,7 +162,7 @@ final class GrpcClientTypeTest {
 
     /** The client uses only the first address, and retries on a broker with another name. */
     @Test
-    void dotnetClientGetsOneBrokerPerLiveReplica() {
+    void dotnetClientSeesEachLiveReplicaAsASeparateBroker() {
         List<Broker> brokers = brokers(IPV4_ADDRESSES, GrpcClientType.DOTNET, 1);
 
         assertThat(hosts(brokers)).containsExactly(List.of("10.0.0.2"), List.of("10.0.0.3"));
@@ -171,7 +171,7 @@ final class GrpcClientTypeTest {
     }
 
     @Test
-    void deadReplicaIsOmittedForClientsThatWouldCallIt() {
+    void deadReplicaIsOmittedFromRoutesForGoAndRustClients() {
         for (GrpcClientType caller : List.of(GrpcClientType.GO, GrpcClientType.RUST)) {
             assertThat(hosts(brokers(IPV4_ADDRESSES, caller, 3))).containsExactly(List.of("10.0.0.1", "10.0.0.2"));
         }
@@ -192,7 +192,7 @@ final class GrpcClientTypeTest {
 
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
-    void singleReplicaIsOneBrokerWithItsAddress(GrpcClientType caller) {
+    void everyClientTypeSeesASingleReplicaGroupAsOneBroker(GrpcClientType caller) {
         assertThat(grpcTargets(brokers(List.of("a.test"), caller))).containsExactly("dns:a.test:80");
         assertThat(brokers(List.of("localhost"), caller).get(0).getEndpoints().getScheme())
                 .isEqualTo(AddressScheme.IPv4);

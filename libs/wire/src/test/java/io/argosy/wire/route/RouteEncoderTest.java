@@ -39,12 +39,12 @@ final class RouteEncoderTest {
         BrokerGroup group = group(leader, autoCreateQueues);
         return new RouteEncoder(new RouteSource() {
             @Override
-            public List<BrokerGroup> routedGroupNames() {
+            public List<BrokerGroup> allBrokerGroups() {
                 return List.of(group);
             }
 
             @Override
-            public List<TopicQueues> placements(String topic) {
+            public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                 return topic.equals("t") ? List.of(new TopicQueues(group, 3, List.of(MessageType.NORMAL))) : List.of();
             }
         });
@@ -71,7 +71,7 @@ final class RouteEncoderTest {
      * same.
      */
     @Test
-    void queuesRotateOverReplicasForClientsWithOneBrokerPerReplica() {
+    void dotnetRouteListsConsecutiveQueuesOnDifferentReplicas() {
         List<MessageQueue> queues = encoder(Optional.of(2), Optional.empty())
                 .queryRoute(TOPIC, "", GrpcClientType.DOTNET)
                 .getMessageQueuesList();
@@ -84,7 +84,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void routeIsIndependentOfTheLeaderForMostClients() {
+    void javaClientRouteDoesNotChangeWithTheLeader() {
         var without = encoder(Optional.empty(), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.JAVA);
 
         for (int leader = 1; leader <= 3; leader++) {
@@ -97,7 +97,7 @@ final class RouteEncoderTest {
 
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
-    void assignmentUsesTheWildcardQueueAndTheRouteAddresses(GrpcClientType caller) {
+    void assignmentHasQueueIdMinusOneAndTheSameBrokerAsTheRoute(GrpcClientType caller) {
         RouteEncoder encoder = encoder(Optional.of(2), Optional.empty());
 
         QueryAssignmentResponse assignment = encoder.queryAssignment(TOPIC, "", caller);
@@ -112,7 +112,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void unknownTopicIsRoutedToItsAutoCreateGroup() {
+    void unknownTopicHasARouteIfAutoCreateIsEnabled() {
         RouteEncoder encoder = encoder(Optional.empty(), Optional.of(8));
         Resource unknown = Resource.newBuilder().setName("new").build();
 
@@ -178,7 +178,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void replicasBehindOneLoadBalancerAreOneBrokerWithOneAddressForEveryClient() {
+    void replicasBehindALoadBalancerAreListedAsASingleBrokerAddress() {
         List<Replica> replicas = List.of(
                 new Replica(1, "mq.example.com", 10911, "10.0.0.1:10913", false, 5),
                 new Replica(2, "mq.example.com", 10911, "10.0.0.2:10913", true, 6),
@@ -214,12 +214,12 @@ final class RouteEncoderTest {
     private static RouteEncoder encoder(List<BrokerGroup> groups) {
         return new RouteEncoder(new RouteSource() {
             @Override
-            public List<BrokerGroup> routedGroupNames() {
+            public List<BrokerGroup> allBrokerGroups() {
                 return groups;
             }
 
             @Override
-            public List<TopicQueues> placements(String topic) {
+            public List<TopicQueues> queuesPerBrokerGroup(String topic) {
                 return List.of();
             }
         });
@@ -266,7 +266,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void routesInterleaveGroupsExceptForArgosyClientsAndFifoTopics() {
+    void routeAlternatesBetweenBrokerGroupsExceptForArgosyClientsAndFifoTopics() {
         BrokerGroup one = singleReplicaGroup("g1", true, false);
         BrokerGroup other = singleReplicaGroup("g2", true, false);
 
@@ -313,7 +313,7 @@ final class RouteEncoderTest {
                 singleReplicaGroup("g4", true, false)));
 
         assertThat(IntStream.range(0, 40)
-                        .mapToObj(number -> encoder.placements("t" + number, GrpcClientType.JAVA))
+                        .mapToObj(number -> encoder.queuesPerBrokerGroup("t" + number, GrpcClientType.JAVA))
                         .map(places -> places.get(0).group().name())
                         .distinct())
                 .containsExactlyInAnyOrder("g3", "g4");
@@ -340,13 +340,13 @@ final class RouteEncoderTest {
             BrokerGroup first, BrokerGroup second, int queues, MessageType type, GrpcClientType caller) {
         RouteEncoder encoder = new RouteEncoder(new RouteSource() {
             @Override
-            public List<BrokerGroup> routedGroupNames() {
+            public List<BrokerGroup> allBrokerGroups() {
                 return List.of(first, second);
             }
 
             @Override
-            public List<TopicQueues> placements(String topic) {
-                return routedGroupNames().stream()
+            public List<TopicQueues> queuesPerBrokerGroup(String topic) {
+                return allBrokerGroups().stream()
                         .map(group -> new TopicQueues(group, queues, List.of(type)))
                         .toList();
             }

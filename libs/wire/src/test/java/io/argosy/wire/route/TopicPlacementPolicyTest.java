@@ -39,7 +39,7 @@ class TopicPlacementPolicyTest {
     }
 
     @Test
-    void queuesAreDividedEvenlyAndGrowthNeverShrinksAGroup() {
+    void queuesAreDividedEvenlyAndTopicExpansionRemovesNoQueueFromABrokerGroup() {
         assertThat(TopicPlacementPolicy.divideQueues(12, 3)).containsExactly(4, 4, 4);
         assertThat(TopicPlacementPolicy.divideQueues(8, 3)).containsExactly(3, 3, 2);
         assertThat(TopicPlacementPolicy.queueCountsAfterGrowth(List.of(8, 1, 2), 14))

@@ -47,11 +47,11 @@ public final class ClassConcurrencyLimit implements BeforeAllCallback {
                     .pollInSameThread()
                     .pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(250))
-                    .until(() -> lockAnyPermit(channel));
+                    .until(() -> tryAcquireFileLockPermit(channel));
         }
     }
 
-    private static boolean lockAnyPermit(FileChannel channel) throws IOException {
+    private static boolean tryAcquireFileLockPermit(FileChannel channel) throws IOException {
         for (int permit = 0; permit < PERMITS; permit++) {
             if (channel.tryLock(permit, 1, false) != null) {
                 return true;

@@ -47,7 +47,8 @@ final class TextFileDecoderTest {
 
     @ParameterizedTest
     @CsvSource({"UTF-8,false", "UTF-8,true", "UTF-16LE,true", "UTF-16LE,false", "UTF-16BE,true", "UTF-16BE,false"})
-    void decodedFileContainsOnlyItsVisibleText(Charset charset, boolean marked) throws Exception {
+    void secretAndPemFilesAreReadRegardlessOfEncodingAndByteOrderMark(Charset charset, boolean marked)
+            throws Exception {
         SecureRandom random = new SecureRandom();
         Duration day = Duration.ofDays(1);
         CertificateAuthority.IssuedCertificate issued = CertificateAuthority.create(Instant.now(), day, random)
@@ -71,7 +72,7 @@ final class TextFileDecoderTest {
 
     /** A cluster that has run with such a file is updated replica by replica, and opens the secrets of its users. */
     @Test
-    void clusterSecretFromTheUndecodedFileBytesIsStillAccepted() throws IOException {
+    void clusterKeyIsStillDerivedFromRawFileBytesForBackwardCompatibility() throws IOException {
         for (Path file :
                 new Path[] {save(OLD_SECRET, UTF_8, true), save("8 digits", Charset.forName("UTF-16LE"), true)}) {
             assertThat(ClusterSecret.load(file).deriveKeys("x").get(0)).isEqualTo(keyOf(Files.readAllBytes(file)));

@@ -56,9 +56,10 @@ final class CertificateWarningsTest {
     void certificateWithMatchingNamesAndCaCausesNoWarning() throws Exception {
         PemFiles own = signedBy(authority);
 
-        assertThat(peerTlsConfig(own).warnings(List.of("broker-1", "127.0.0.1"), List.of()))
+        assertThat(peerTlsConfig(own).certificateWarnings(List.of("broker-1", "127.0.0.1"), List.of()))
                 .isEmpty();
-        assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-1")))
+        assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED)
+                        .certificateWarnings(List.of(), List.of("broker-1")))
                 .isEmpty();
     }
 
@@ -66,12 +67,13 @@ final class CertificateWarningsTest {
     void addressMissingFromTheCertificateIsReported() throws Exception {
         PemFiles own = signedBy(authority);
 
-        assertThat(peerTlsConfig(own).warnings(List.of("broker-1", "10.0.0.7", "broker-2"), List.of()))
+        assertThat(peerTlsConfig(own).certificateWarnings(List.of("broker-1", "10.0.0.7", "broker-2"), List.of()))
                 .satisfiesExactly(
                         address -> assertThat(address)
                                 .contains("server.pem (peer.tlsCertificate)", "reach this one at 10.0.0.7,"),
                         name -> assertThat(name).contains("reach this one at broker-2,"));
-        assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-2")))
+        assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED)
+                        .certificateWarnings(List.of(), List.of("broker-2")))
                 .singleElement()
                 .asString()
                 .contains("clients", "server.pem (client.tlsCertificate) at broker-2");
@@ -81,7 +83,7 @@ final class CertificateWarningsTest {
     void certificateOfAnotherCaIsReportedOnce() throws Exception {
         PemFiles own = signedBy(CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM));
 
-        assertThat(peerTlsConfig(own).warnings(List.of("broker-1", "broker-2"), List.of()))
+        assertThat(peerTlsConfig(own).certificateWarnings(List.of("broker-1", "broker-2"), List.of()))
                 .singleElement()
                 .asString()
                 .contains("is not valid for the CA in " + caFile + " (peer.tlsCa)");
@@ -92,6 +94,6 @@ final class CertificateWarningsTest {
     void clientOnlyCertificateIsReported() throws Exception {
         PemFiles own = write(authority.issueForUser("broker-1", Instant.now(), YEAR, RANDOM));
 
-        assertThat(peerTlsConfig(own).warnings(List.of(), List.of())).hasSize(1);
+        assertThat(peerTlsConfig(own).certificateWarnings(List.of(), List.of())).hasSize(1);
     }
 }

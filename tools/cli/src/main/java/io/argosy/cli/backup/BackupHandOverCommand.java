@@ -80,7 +80,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         if (cancel) {
-            connection.show(new ChangeBackup(Action.CANCEL_HAND_OVER, Optional.empty(), acceptTwoPrimaries)
+            connection.printResult(new ChangeBackup(Action.CANCEL_HAND_OVER, Optional.empty(), acceptTwoPrimaries)
                     .apply(admin, fanOut));
             return;
         }
@@ -99,7 +99,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         String expected = rows.stream()
                 .map(row -> " --expect-mark " + row.backup().getHandOverMark())
                 .collect(Collectors.joining());
-        connection.showText(
+        connection.printOneLineResult(
                 "BackupHandedOver",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
                 "handed over " + rows.stream().map(Row::brokerGroup).collect(Collectors.joining(", "))
@@ -135,7 +135,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         long reportedNanos = startNanos;
         while (true) {
             List<Row> rows = groups.stream()
-                    .map(group -> DescribeBackup.of(admin, group))
+                    .map(group -> DescribeBackup.fetchBackupStatus(admin, group))
                     .toList();
             List<Row> behind = rows.stream()
                     .filter(row -> row.backup().getState() != State.HANDED_OVER)

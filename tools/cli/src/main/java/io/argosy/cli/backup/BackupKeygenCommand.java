@@ -39,9 +39,9 @@ final class BackupKeygenCommand extends OfflineCommand implements Runnable {
         } catch (FileAlreadyExistsException e) {
             throw CommandFailure.usage(file + " already exists and may hold the key of a backup: choose another file");
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write " + file + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot write " + file + ": " + FileErrorText.describe(e));
         }
-        outputOptions.showText(
+        outputOptions.printOneLineResult(
                 "BackupKey",
                 JsonDocuments.newObject()
                         .put("file", file.toAbsolutePath().toString())

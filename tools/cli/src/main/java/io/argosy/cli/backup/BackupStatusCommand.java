@@ -35,7 +35,7 @@ final class BackupStatusCommand extends MultiBrokerGroupCommand {
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         if (!restoringAddresses.isEmpty()) {
-            RestoreStatus.show(connection, fanOut, RestoringGroup.find(admin, restoringAddresses));
+            RestoreStatus.printStatus(connection, fanOut, RestoringGroup.find(admin, restoringAddresses));
             return;
         }
         ListResult<DescribeBackup.Row> rows = new DescribeBackup().run(admin, fanOut);
@@ -43,9 +43,9 @@ final class BackupStatusCommand extends MultiBrokerGroupCommand {
     }
 
     private static String formatRows(ListResult<DescribeBackup.Row> rows) {
-        StringBuilder text = new StringBuilder(TerminalTable.of(rows.fields(), rows.items()));
+        StringBuilder text = new StringBuilder(TerminalTable.render(rows.fields(), rows.items()));
         for (DescribeBackup.Row row : rows.items()) {
-            Stream.concat(row.details().stream(), row.gracePeriod().stream())
+            Stream.concat(row.describeProblemsAndGaps().stream(), row.describeWindowGracePeriod().stream())
                     .forEach(line -> text.append("%s: %s%n".formatted(row.brokerGroup(), line)));
         }
         return text.toString();

@@ -74,7 +74,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
     }
 
     private PromoteStandbyResponse call(Function<StandbyBlockingStub, PromoteStandbyResponse> method) {
-        return admin.requestAt(
+        return admin.sendRequestTo(
                 address,
                 stub -> method.apply(StandbyGrpc.newBlockingStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline())));

@@ -72,7 +72,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                     "LAST INDEX",
                     "lastIndex",
                     promoted -> promoted.promotion.getEndIndex(),
-                    ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.PLAIN.withHideOrder(1))
             .json("timeline", promoted -> promoted.promotion.getTimeline())
             .jsonIfSet("warning", promoted -> promoted.promotion.getWarning());
 
@@ -120,8 +120,8 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 .setTakeOver(takeOver)
                 .addAllAcceptedLosses(acceptedLosses.acceptedLossNames());
         connection.setDefaultTimeout(STEP_TIMEOUT);
-        try (AdminClient admin = connection.admin();
-                AdminClient probe = connection.admin(RestoringGroup.REPLICA_TIMEOUT)) {
+        try (AdminClient admin = connection.openAdminClient();
+                AdminClient probe = connection.openAdminClient(RestoringGroup.REPLICA_TIMEOUT)) {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
             Map<String, String> markOfGroup = handOverMarksByGroup(groups);
@@ -232,14 +232,15 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         int shownPercent = -1;
         RestoringGroup group = first;
         while (true) {
-            Optional<Replica> ready = group.firstInState(
+            Optional<Replica> ready = group.firstReplicaInState(
                     RESTORE_STATE_PROMOTED, RESTORE_STATE_PROMOTING, RESTORE_STATE_FOLLOWING, RESTORE_STATE_READY);
-            Optional<Replica> replaying = group.firstInState(RESTORE_STATE_REPLAYING);
+            Optional<Replica> replaying = group.firstReplicaInState(RESTORE_STATE_REPLAYING);
             if (ready.isPresent()) {
                 return ready.get();
             }
-            if (replaying.isEmpty() && group.firstInState(RESTORE_STATE_FAILED).isPresent()) {
-                Replica failed = group.firstInState(RESTORE_STATE_FAILED).get();
+            if (replaying.isEmpty()
+                    && group.firstReplicaInState(RESTORE_STATE_FAILED).isPresent()) {
+                Replica failed = group.firstReplicaInState(RESTORE_STATE_FAILED).get();
                 RestoreInfo restore = failed.restoreInfo().orElseThrow();
                 CommandFailure.rejectIfPresent(
                         restore.getTargetMillis() != 0 || restore.getReplayedIndex() == 0,
@@ -262,7 +263,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     private static RestoringGroup requireStarted(RestoringGroup group) {
         if (group.replicas().stream()
                 .allMatch(replica -> replica.restoreInfo().isEmpty() || replica.hasState(RESTORE_STATE_WAITING))) {
-            Replica any = group.firstInState(RESTORE_STATE_WAITING)
+            Replica any = group.firstReplicaInState(RESTORE_STATE_WAITING)
                     .orElse(group.replicas().get(0));
             throw CommandFailure.noResponse(
                     "the restore of broker group " + group.name() + " has not begun: " + any.problem());

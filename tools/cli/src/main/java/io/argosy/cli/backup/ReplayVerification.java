@@ -21,9 +21,9 @@ import java.util.stream.Stream;
  *
  * @param failed whether the replay stopped early or the two states differ
  */
-record ReplayVerification(boolean failed, String finding) {
+record ReplayVerification(boolean failed, String resultText) {
 
-    private static final int DIFFERENCES_SHOWN = 5;
+    private static final int DIFFERENCES_SHOWN_MAX = 5;
 
     /**
      * Verifies a backup by replaying its current log history (timeline) in a temporary directory.
@@ -62,7 +62,7 @@ record ReplayVerification(boolean failed, String finding) {
         if (differences.isEmpty()) {
             return new ReplayVerification(false, "the replay from " + range + " matches the checkpoint");
         }
-        List<String> shown = differences.subList(0, Math.min(differences.size(), DIFFERENCES_SHOWN));
+        List<String> shown = differences.subList(0, Math.min(differences.size(), DIFFERENCES_SHOWN_MAX));
         return new ReplayVerification(
                 true,
                 ControlCharEscaper.escape("THE REPLAY from " + range + " DIFFERS from the checkpoint in "

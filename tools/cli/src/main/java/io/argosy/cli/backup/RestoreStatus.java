@@ -14,7 +14,7 @@ final class RestoreStatus {
     private RestoreStatus() {}
 
     /** Prints one row per replica, and each problem once. A problem makes the command exit with code 5. */
-    static void show(OutputOptions output, BrokerGroupFanOut fanOut, List<RestoringGroup> groups) {
+    static void printStatus(OutputOptions output, BrokerGroupFanOut fanOut, List<RestoringGroup> groups) {
         List<Replica> replicas =
                 groups.stream().flatMap(group -> group.replicas().stream()).toList();
         String problems = replicas.stream()
@@ -25,9 +25,9 @@ final class RestoreStatus {
         output.output()
                 .printList(
                         new ListResult<>("Restore", replicas, RestoringGroup.FIELDS),
-                        () -> TerminalTable.of(RestoringGroup.FIELDS, replicas) + problems);
+                        () -> TerminalTable.render(RestoringGroup.FIELDS, replicas) + problems);
         if (!problems.isEmpty()) {
-            fanOut.markPartial();
+            fanOut.markResultPartial();
         }
     }
 }

@@ -70,7 +70,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                     .map(Instant::ofEpochMilli);
         }
 
-        private Optional<Duration> lag() {
+        private Optional<Duration> standbyReplayLag() {
             return activeReplay()
                     .filter(restore -> restore.getTargetMillis() == 0 && restore.getReplayedMillis() > 0)
                     .map(restore -> Duration.ofMillis(restore.getLagMillis()));
@@ -83,20 +83,23 @@ record RestoringGroup(String name, List<Replica> replicas) {
     static final OutputFields<Replica> FIELDS = new OutputFields<Replica>()
             .columnAndJson("BROKER GROUP", "brokerGroup", Replica::group)
             .columnAndJson("REPLICA", "replica", replica -> replica.response.map(DescribeReplicaResponse::getReplicaId))
-            .columnAndJson("ADMIN", "admin", Replica::address, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("ADMIN", "admin", Replica::address, ColumnLayout.PLAIN.withHideOrder(1))
             .columnAndJson("STATE", "state", Replica::state)
             .column(
                     "PROGRESS",
                     replica -> replica.activeReplay().map(restore -> restore.getPercent() + " %"),
-                    ColumnLayout.PLAIN.dropOrder(4))
+                    ColumnLayout.PLAIN.withHideOrder(4))
             .json("percent", replica -> replica.activeReplay().map(RestoreInfo::getPercent))
             .columnAndJson(
                     "REPLAYED TO",
                     "replayedTo",
                     replica -> replica.replayedUpToTime().map(Instant::toString),
-                    ColumnLayout.PLAIN.dropOrder(3))
-            .column("LAG", replica -> replica.lag().map(Durations::formatRounded), ColumnLayout.PLAIN.dropOrder(2))
-            .json("lagMillis", replica -> replica.lag().map(Duration::toMillis))
+                    ColumnLayout.PLAIN.withHideOrder(3))
+            .column(
+                    "LAG",
+                    replica -> replica.standbyReplayLag().map(Durations::formatRounded),
+                    ColumnLayout.PLAIN.withHideOrder(2))
+            .json("lagMillis", replica -> replica.standbyReplayLag().map(Duration::toMillis))
             .jsonIfSet("problem", Replica::problem);
 
     /**
@@ -188,7 +191,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
      * Returns a replica that is in one of the given restore states, preferring the states that are listed first. A
      * replica of a version that would promote without checks comes last.
      */
-    Optional<Replica> firstInState(RestoreState... states) {
+    Optional<Replica> firstReplicaInState(RestoreState... states) {
         return List.of(states).stream()
                 .flatMap(state -> replicas.stream().filter(replica -> replica.hasState(state)))
                 .sorted(Comparator.comparing(replica -> replica.restoreInfo()

@@ -21,11 +21,14 @@ import java.util.stream.Stream;
 /**
  * The result of {@code argosy backup verify} for one broker group, as text and JSON.
  *
- * @param contentsRead whether the backup's files were downloaded from the object store for the check
- * @param replay the result of a test replay of the backup, if {@code --replay} was given
+ * @param filesDownloaded whether the backup's files were downloaded from the object store for the check
+ * @param replayVerification the result of a test replay of the backup, if {@code --replay} was given
  */
 record VerifiedBackup(
-        String brokerGroup, boolean contentsRead, VerificationReport report, Optional<ReplayVerification> replay) {
+        String brokerGroup,
+        boolean filesDownloaded,
+        VerificationReport report,
+        Optional<ReplayVerification> replayVerification) {
 
     private record Row(String brokerGroup, JournalHead head, Optional<RestorablePeriod> period) {}
 
@@ -42,7 +45,7 @@ record VerifiedBackup(
                             .map(period -> period.to().time().toString())
                             .orElse("-"))
             .column("STATE", row -> row.head().seal().isPresent() ? "sealed" : "open")
-            .column("TIMELINE", row -> row.head().timeline().toString(), ColumnLayout.PLAIN.dropOrder(1));
+            .column("TIMELINE", row -> row.head().timeline().toString(), ColumnLayout.PLAIN.withHideOrder(1));
 
     /**
      * Formats the verification results as text. A table lists the time ranges to which each broker group can be
@@ -50,7 +53,7 @@ record VerifiedBackup(
      */
     static String formatReport(List<VerifiedBackup> backups) {
         List<Row> rows = backups.stream().flatMap(VerifiedBackup::rows).toList();
-        StringBuilder text = new StringBuilder(rows.isEmpty() ? "" : TerminalTable.of(COLUMNS, rows));
+        StringBuilder text = new StringBuilder(rows.isEmpty() ? "" : TerminalTable.render(COLUMNS, rows));
         for (VerifiedBackup backup : backups) {
             backup.findings().forEach(line -> text.append("%s: %s%n".formatted(backup.brokerGroup(), line)));
         }
@@ -62,16 +65,17 @@ record VerifiedBackup(
     }
 
     boolean isIntact() {
-        return report.isIntact() && replay.filter(ReplayVerification::failed).isEmpty();
+        return report.isIntact()
+                && replayVerification.filter(ReplayVerification::failed).isEmpty();
     }
 
     ObjectNode json() {
         ObjectNode json = JsonDocuments.newObject()
                 .put("brokerGroup", brokerGroup)
                 .put("intact", isIntact())
-                .put("contentsRead", contentsRead)
+                .put("contentsRead", filesDownloaded)
                 .put("damagedObjects", report.problemCount());
-        replay.ifPresent(result -> json.put("replay", result.finding()));
+        replayVerification.ifPresent(result -> json.put("replay", result.resultText()));
         ArrayNode damage = json.putArray("damage");
         for (Problem problem : report.problems()) {
             damage.addObject()
@@ -129,13 +133,13 @@ record VerifiedBackup(
             long objects = report.timelines().stream()
                     .mapToLong(VerifiedTimeline::objectCount)
                     .sum();
-            lines.add("no damage found in " + TextFormatting.count(objects, "object")
-                    + (contentsRead ? "" : "; add --read to check their contents"));
+            lines.add("no damage found in " + TextFormatting.formatCount(objects, "object")
+                    + (filesDownloaded ? "" : "; add --read to check their contents"));
         } else {
-            lines.add("DAMAGED: " + TextFormatting.count(report.problemCount(), "object")
+            lines.add("DAMAGED: " + TextFormatting.formatCount(report.problemCount(), "object")
                     + (report.problemCount() > report.problems().size() ? ", not all of which are listed" : ""));
         }
-        replay.ifPresent(result -> lines.add(result.finding()));
+        replayVerification.ifPresent(result -> lines.add(result.resultText()));
         return lines;
     }
 }

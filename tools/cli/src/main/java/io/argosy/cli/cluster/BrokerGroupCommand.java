@@ -56,7 +56,7 @@ public final class BrokerGroupCommand extends ParentCommand {
         }
 
         private static String formatGroups(ListResult<ListBrokerGroups.Row> groups) {
-            StringBuilder text = new StringBuilder(TerminalTable.of(groups.fields(), groups.items()));
+            StringBuilder text = new StringBuilder(TerminalTable.render(groups.fields(), groups.items()));
             for (ListBrokerGroups.Row row : groups.items()) {
                 row.drainStatus()
                         .ifPresent(drainStatus -> text.append(
@@ -77,7 +77,7 @@ public final class BrokerGroupCommand extends ParentCommand {
 
         @Override
         public final void run() {
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 run(admin.group(name), admin);
             }
         }
@@ -151,13 +151,13 @@ public final class BrokerGroupCommand extends ParentCommand {
                 }
             }
             setDraining(group, true, admin);
-            connection.showText(
+            connection.printOneLineResult(
                     "BrokerGroupDrained",
                     body,
                     "broker group " + name + " is being drained"
                             + (spread.isEmpty()
                                     ? ""
-                                    : ", and " + TextFormatting.count(spread.size(), "topic")
+                                    : ", and " + TextFormatting.formatCount(spread.size(), "topic")
                                             + " got queues in other broker groups")
                             + "; 'argosy broker-group list' shows what is left in it");
         }
@@ -171,7 +171,7 @@ public final class BrokerGroupCommand extends ParentCommand {
         @Override
         void run(Group group, AdminClient admin) {
             setDraining(group, false, admin);
-            connection.showText(
+            connection.printOneLineResult(
                     "BrokerGroupUndrained",
                     JsonDocuments.newObject().put("name", name),
                     "broker group " + name + " is active again; queues that were added to other broker groups remain");
@@ -198,7 +198,7 @@ public final class BrokerGroupCommand extends ParentCommand {
             for (int attempt = 1; ; attempt++) {
                 BrokerGroupDrainStatus drainStatus = BrokerGroupDrainStatus.fetch(group, admin.groups(), admin);
                 if (attempt == 1) {
-                    drainStatus.warning().ifPresent(connection::printNote);
+                    drainStatus.activeProducersWarning().ifPresent(connection::printNote);
                 }
                 requireEmpty(drainStatus);
                 ChangeStageResponse response = admin.request(
@@ -206,7 +206,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                         stub -> stub.changeStage(buildRequest(BrokerGroupStage.BROKER_GROUP_STAGE_GONE)),
                         said -> said.getOvertaken() ? AdminStatus.getDefaultInstance() : said.getStatus());
                 if (!response.getOvertaken()) {
-                    connection.showText(
+                    connection.printOneLineResult(
                             "BrokerGroupRemoved",
                             JsonDocuments.newObject().put("name", name).put("messages", drainStatus.retainedMessages()),
                             "removed broker group " + name + "; stop its processes");
@@ -230,7 +230,7 @@ public final class BrokerGroupCommand extends ParentCommand {
             drainStatus
                     .describeDataLoss()
                     .ifPresent(loss -> confirmation.requireConfirmed(connection.clusterLabel(), () -> loss));
-            if (!drainStatus.forwardedProducers().isEmpty()) {
+            if (!drainStatus.producersStillSending().isEmpty()) {
                 confirmation.requireConfirmed(
                         connection.clusterLabel(),
                         () -> "after the broker group is removed, the producers that still send to it will fail");

@@ -53,9 +53,10 @@ public final class ClusterCommand extends ParentCommand {
         public Integer call() {
             var status = new DescribeCluster(!skipConsumerGroups)
                     .run(connection.config(), new BrokerGroupFanOut(connection::printNote));
-            connection.show(
+            connection.printResult(
                     status,
-                    () -> formatHealth(status.health()) + TerminalTable.of(DescribeCluster.REPLICAS, status.rows()));
+                    () -> formatHealth(status.health())
+                            + TerminalTable.render(DescribeCluster.REPLICA_FIELDS, status.rows()));
             return status.health().problems().isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         }
 

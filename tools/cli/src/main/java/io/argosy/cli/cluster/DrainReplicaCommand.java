@@ -84,7 +84,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
     public void run() {
         CommandFailure.throwUsageErrorIf((id == 0) == (configFile == null), "pass either --replica or --config");
         if (configFile == null) {
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 run(
                         admin,
                         AdminClient.requireSingleGroup(
@@ -101,7 +101,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
         try (AdminClient admin = replica.connect(connection.timeout())) {
             DescribeReplicaResponse status = replica.describe(admin);
             id = status.getReplicaId();
-            Group group = replica.group(status);
+            Group group = replica.brokerGroupOf(status);
             Optional<MemberInfo> member = ObservedReplica.member(status, id);
             if (member.filter(MemberInfo::getVoter).isPresent()) {
                 run(admin, group);
@@ -162,7 +162,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
     }
 
     private void printOutcome(String sentence) {
-        connection.showText(
+        connection.printOneLineResult(
                 "ReplicaDrained", JsonDocuments.newObject().put("replicaId", id).put("drained", !undo), sentence);
     }
 

@@ -65,8 +65,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         for (GroupResult<GroupStatus> part :
                 fanOut.applyChange(admin, fanOut.groups(admin), group -> changeAndDescribe(admin, group))) {
-            if (!show(part.response().group, part.response().replicas)) {
-                fanOut.markPartial();
+            if (!printLevelsAndCheckRaisable(part.response().group, part.response().replicas)) {
+                fanOut.markResultPartial();
             }
         }
     }
@@ -75,12 +75,12 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
 
     private GroupStatus changeAndDescribe(AdminClient admin, Group group) {
         if (change != null && change.levelCap != null) {
-            hold(admin, group, change.levelCap);
+            capFeatureLevel(admin, group, change.levelCap);
         } else if (change != null && change.raise) {
-            hold(admin, group, Integer.MAX_VALUE);
+            capFeatureLevel(admin, group, Integer.MAX_VALUE);
             admin.request(group, stub -> stub.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance()));
         }
-        return new GroupStatus(admin.describe(group), admin.describeRespondingReplicas(group));
+        return new GroupStatus(admin.describeBrokerGroup(group), admin.describeRespondingReplicas(group));
     }
 
     /**
@@ -88,7 +88,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
      * sent to every reachable replica. A single replica that has the limit blocks the rise, so the limit must later be
      * removed from all replicas.
      */
-    private static void hold(AdminClient admin, Group group, int level) {
+    private static void capFeatureLevel(AdminClient admin, Group group, int level) {
         CommandFailure.throwUsageErrorIf(
                 level < Feature.LEVEL_FIRST, "--hold must be a feature level, " + Feature.LEVEL_FIRST + " or more");
         HoldFeaturesRequest request =
@@ -105,7 +105,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     }
 
     /** Prints the feature levels, and returns true if no replica prevents the level from rising. */
-    private boolean show(DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
+    private boolean printLevelsAndCheckRaisable(
+            DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
         Map<Integer, DescribeReplicaResponse> byId = new TreeMap<>();
         responses.forEach(response -> byId.put(response.getReplicaId(), response));
         int activeLevel = Math.max(Feature.LEVEL_FIRST, status.getFeatureLevelInForce());
@@ -121,7 +122,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 .put("group", status.getGroupName())
                 .put("level", activeLevel)
                 .put("risesInMillis", status.getFeatureRiseMillis());
-        body.set("replicas", REPLICAS.toJsonArray(replicas));
+        body.set("replicas", REPLICA_FIELDS.toJsonArray(replicas));
         OutputFields<Feature> features = new OutputFields<Feature>()
                 .json("name", Feature::jsonName)
                 .column("FEATURE", Feature::label, ColumnLayout.PLAIN.wrapped())
@@ -131,12 +132,13 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         List<Feature> all = List.of(Feature.values());
         body.set("features", features.toJsonArray(all));
         String newline = System.lineSeparator();
-        connection.show(
+        connection.printResult(
                 "Features",
                 body,
                 () -> "broker group " + status.getGroupName() + " is at feature level " + activeLevel
-                        + nextLevelIncreaseText(status) + newline + TerminalTable.of(REPLICAS, replicas) + newline
-                        + TerminalTable.of(features, all));
+                        + nextLevelIncreaseText(status) + newline + TerminalTable.render(REPLICA_FIELDS, replicas)
+                        + newline
+                        + TerminalTable.render(features, all));
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 
@@ -152,9 +154,9 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    private static final OutputFields<ReplicaFeatureLevel> REPLICAS = new OutputFields<ReplicaFeatureLevel>()
+    private static final OutputFields<ReplicaFeatureLevel> REPLICA_FIELDS = new OutputFields<ReplicaFeatureLevel>()
             .columnAndJson("REPLICA", "replicaId", ReplicaFeatureLevel::id)
-            .columnAndJson("VERSION", "version", ReplicaFeatureLevel::version, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("VERSION", "version", ReplicaFeatureLevel::version, ColumnLayout.PLAIN.withHideOrder(1))
             .json("level", ReplicaFeatureLevel::level)
             .column("SUPPORTS", replica -> replica.level == 0 ? "?" : replica.level)
             .columnAndJson("PROBLEM", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());

@@ -119,12 +119,12 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                 ClusterSecret.generateFile(outputDirectory.resolve(SECRET_FILE), new SecureRandom());
             }
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write to " + outputDirectory + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot write to " + outputDirectory + ": " + FileErrorText.describe(e));
         }
         if (brokers.size() < 3) {
             outputOptions.printNote("argosy: a broker group needs at least three hosts to tolerate the failure of one");
         }
-        print(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
+        printFilesAndInstructions(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
     }
 
     private static List<HostEntry> parseHosts(String option, String text) {
@@ -200,11 +200,11 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                 : TextNode.valueOf(text).toString();
     }
 
-    private void print(List<Path> files, boolean newCluster, Instant deadline) {
+    private void printFilesAndInstructions(List<Path> files, boolean newCluster, Instant deadline) {
         ObjectNode body = JsonDocuments.newObject().put("brokerGroup", group).put("startBefore", deadline.toString());
         ArrayNode names = body.putArray("files");
         files.forEach(file -> names.add(file.toAbsolutePath().toString()));
-        outputOptions.showText(
+        outputOptions.printOneLineResult(
                 "ClusterFiles",
                 body,
                 String.join(

@@ -259,15 +259,15 @@ public final class InspectRaftLogCommand extends ParentCommand {
                                         .put("messages", place.messageCount()));
                         body.put("acknowledged", atomicSend.ackedMessages().size());
                         yield "atomic send of "
-                                + TextFormatting.count(release.messages().count(), "message") + ", for "
+                                + TextFormatting.formatCount(release.messages().count(), "message") + ", for "
                                 + atomicSend.targets() + ", acknowledging "
                                 + atomicSend.ackedMessages().size();
                     }
-                    if (release.cause().movedMessage().isEmpty()) {
+                    if (release.cause().deadLetteredOrRedrivenMessage().isEmpty()) {
                         yield "due now: " + describePublish(body, release.messages());
                     }
                     ConditionalEnqueue.LeasedMessage cause =
-                            release.cause().movedMessage().get();
+                            release.cause().deadLetteredOrRedrivenMessage().get();
                     body.put("consumerGroup", cause.group())
                             .put("fromTopicId", cause.topicId())
                             .put("fromQueueId", cause.queueId())
@@ -285,26 +285,26 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 case FORGET -> {
                     int count = ExpirePendingOutcomes.decode(payload).tickets().size();
                     body.put("messages", count);
-                    yield "outcomes of " + TextFormatting.count(count, "pending message");
+                    yield "outcomes of " + TextFormatting.formatCount(count, "pending message");
                 }
                 case KEEP -> {
                     int count = CopyPendingToStore.decode(payload).messageCount();
                     body.put("messages", count);
-                    yield TextFormatting.count(count, "pending message") + " moved to the state store";
+                    yield TextFormatting.formatCount(count, "pending message") + " moved to the state store";
                 }
                 case SAVE -> {
                     SaveMessages save = SaveMessages.decode(payload);
                     body.put("messages", save.count())
                             .put("queues", save.queues().size());
-                    yield TextFormatting.count(save.count(), "unread message") + " of "
-                            + TextFormatting.count(save.queues().size(), "queue") + " saved in the state store";
+                    yield TextFormatting.formatCount(save.count(), "unread message") + " of "
+                            + TextFormatting.formatCount(save.queues().size(), "queue") + " saved in the state store";
                 }
                 case RELEASE_SAVED -> {
                     ReleaseSavedMessages release = ReleaseSavedMessages.decode(payload);
                     body.put("messages", release.messageCount())
                             .put("queues", release.releases().size());
-                    yield TextFormatting.count(release.messageCount(), "saved message") + " of "
-                            + TextFormatting.count(release.releases().size(), "queue") + " deleted";
+                    yield TextFormatting.formatCount(release.messageCount(), "saved message") + " of "
+                            + TextFormatting.formatCount(release.releases().size(), "queue") + " deleted";
                 }
                 case LOST -> {
                     MarkLost lost = MarkLost.decode(payload);
@@ -357,7 +357,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
                 case NOTE_CHANGE -> {
                     long about = RecordAuditEvent.decode(payload).eventNumber();
-                    if (about == RecordAuditEvent.NEW_EVENT) {
+                    if (about == RecordAuditEvent.NEW_EVENT_NUMBER) {
                         yield "audit event for an operator's change";
                     }
                     body.put("change", about);

@@ -52,7 +52,7 @@ record LocalReplica(BrokerConfig config) {
                         Optional::empty,
                         tls,
                         ClusterConnectionConfig.RetryListener.NONE)
-                .admin();
+                .openAdminClient();
     }
 
     /** Returns the status of the running replica, which includes its current replica ID. */
@@ -61,7 +61,7 @@ record LocalReplica(BrokerConfig config) {
     }
 
     /** Returns the broker group with the members that the replica reported. */
-    Group group(DescribeReplicaResponse status) {
+    Group brokerGroupOf(DescribeReplicaResponse status) {
         List<Replica> replicas = status.getMembersList().stream()
                 .map(member -> new Replica(member.getReplicaId(), "", adminAddress(member), true))
                 .toList();

@@ -55,7 +55,7 @@ final class LogLevelCommand extends SingleReplicaCommand {
                 .setForMillis(duration.toMillis())
                 .build();
         callReplica(admin, group, stub -> stub.setLogLevel(request));
-        connection.showText(
+        connection.printOneLineResult(
                 "LogLevelSet",
                 JsonDocuments.newObject()
                         .put("replicaId", id)

@@ -61,7 +61,7 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            MembershipOperations.promote(admin, group, id, waitTimeout, System::nanoTime, connection::printNote);
+            MembershipOperations.promoteLearner(admin, group, id, waitTimeout, System::nanoTime, connection::printNote);
             printResult("ReplicaPromoted", "replica " + id + " is a voter now");
         }
     }
@@ -76,7 +76,7 @@ final class MembershipCommands {
     static final class Remove extends SingleReplicaCommand {
         @Override
         protected void run(AdminClient admin, Group group) {
-            MembershipOperations.remove(admin, group, id);
+            MembershipOperations.removeMember(admin, group, id);
             printResult("ReplicaRemoved", "replica " + id + " is removed; its process can be stopped");
         }
     }
@@ -116,8 +116,8 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            MembershipOperations.checkMember(admin, group, id);
-            DescribeReplicaResponse now = admin.describe(group);
+            MembershipOperations.requireMember(admin, group, id);
+            DescribeReplicaResponse now = admin.describeBrokerGroup(group);
             Optional<MemberInfo> member = ObservedReplica.member(now, newId);
             if (member.filter(MemberInfo::getVoter).isPresent()) {
                 throw CommandFailure.rejected("replica " + newId + " is already a voter, so it cannot replace replica "
@@ -134,9 +134,10 @@ final class MembershipCommands {
                 replica.addReplicaTo(admin, group, newId);
                 connection.printNote("replica " + newId + " is a learner and is catching up");
             }
-            MembershipOperations.promote(admin, group, newId, waitTimeout, System::nanoTime, connection::printNote);
+            MembershipOperations.promoteLearner(
+                    admin, group, newId, waitTimeout, System::nanoTime, connection::printNote);
             connection.printNote("replica " + newId + " is a voter");
-            MembershipOperations.remove(admin, group, id);
+            MembershipOperations.removeMember(admin, group, id);
             printResult("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
         }
     }
@@ -188,7 +189,7 @@ final class MembershipCommands {
         protected void run(AdminClient admin, Group group) {
             FlushMode asked = mode == Mode.fsync ? FlushMode.FLUSH_MODE_FSYNC : FlushMode.FLUSH_MODE_ASYNC;
             MembershipOperations.setFlushMode(admin, group, asked);
-            connection.showText(
+            connection.printOneLineResult(
                     "FlushChanged", JsonDocuments.newObject().put("flush", mode.name()), "flush mode is now " + mode);
         }
     }

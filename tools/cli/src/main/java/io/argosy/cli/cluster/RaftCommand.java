@@ -67,13 +67,13 @@ public final class RaftCommand extends ParentCommand {
         @Override
         public void run() {
             connection.setDefaultTimeout(DEFAULT_TIMEOUT);
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 ByteString before = admin.withRetries(() -> admin.describeReplicaAt(address))
                         .getGroupUuid();
                 BootstrapResponse response = admin.withRetries(() -> bootstrapGroup(admin));
                 String uuid = HexFormat.of().formatHex(response.getGroupUuid().toByteArray());
                 boolean existed = before.equals(response.getGroupUuid());
-                connection.showText(
+                connection.printOneLineResult(
                         "GroupCreated",
                         JsonDocuments.newObject().put("groupUuid", uuid).put("existed", existed),
                         (existed ? "group exists already: " : "created group ") + uuid);
@@ -82,7 +82,7 @@ public final class RaftCommand extends ParentCommand {
 
         private BootstrapResponse bootstrapGroup(AdminClient admin) {
             try {
-                return admin.requestAt(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
+                return admin.sendRequestTo(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
             } catch (CommandFailure e) {
                 String reason = String.valueOf(e.getMessage());
                 throw e.isRejected() && reason.contains(UNREACHABLE_TEXT) ? CommandFailure.noResponse(reason) : e;

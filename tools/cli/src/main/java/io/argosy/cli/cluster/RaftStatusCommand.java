@@ -39,9 +39,9 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         for (GroupResult<GroupStatus> part :
                 fanOut.query(admin, fanOut.groups(admin), group -> fetchStatus(admin, group))) {
-            show(part.response().group, part.response().problem, part.response().drainedIds);
+            printStatus(part.response().group, part.response().problem, part.response().drainedIds);
             if (!part.response().problem.isEmpty()) {
-                fanOut.markPartial();
+                fanOut.markResultPartial();
             }
         }
     }
@@ -55,7 +55,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     private record GroupStatus(DescribeReplicaResponse group, String problem, List<Integer> drainedIds) {}
 
     private static GroupStatus fetchStatus(AdminClient admin, Group group) {
-        DescribeReplicaResponse status = admin.describe(group);
+        DescribeReplicaResponse status = admin.describeBrokerGroup(group);
         if (status.getLeaderId() != 0) {
             // The leader reports a follower as unfit to lead in two cases: its disk is slow, or an operator has
             // prepared it for shutdown (drained it). Ask those followers directly to find out which case applies.
@@ -92,7 +92,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         String stateText() {
             Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.stateText(
                     drained ? known.toBuilder().setDiskSlow(false).build() : known);
-            String state = isRespondingReplica() ? "HERE" : progressValue(ofPeer, "?");
+            String state = isRespondingReplica() ? "HERE" : replicationProgressField(ofPeer, "?");
             return state + (drained ? ", drained" : "");
         }
 
@@ -104,7 +104,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
          * Extracts a value from this member's replication progress. Returns {@code otherwise} if the status did not
          * come from the leader, because only the leader tracks progress.
          */
-        <V> V progressValue(Function<PeerProgress, V> value, V otherwise) {
+        <V> V replicationProgressField(Function<PeerProgress, V> value, V otherwise) {
             return isSeenByLeader() ? peer.map(value).orElse(otherwise) : otherwise;
         }
 
@@ -116,8 +116,9 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         Optional<Long> matchIndex() {
             return isRespondingReplica()
                     ? Optional.of(status.getDurableIndex())
-                    : Optional.of(progressValue(PeerProgress::getMatchIndex, 0L))
-                            .filter(index -> isSeenByLeader() && !progressValue(PeerProgress::getNeverAnswered, false));
+                    : Optional.of(replicationProgressField(PeerProgress::getMatchIndex, 0L))
+                            .filter(index -> isSeenByLeader()
+                                    && !replicationProgressField(PeerProgress::getNeverAnswered, false));
         }
 
         Optional<Long> lag() {
@@ -131,12 +132,12 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
 
     private static final ColumnLayout UNKNOWN_PLACEHOLDER_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
 
-    private static final OutputFields<MemberRow> MEMBERS = new OutputFields<MemberRow>()
+    private static final OutputFields<MemberRow> MEMBER_FIELDS = new OutputFields<MemberRow>()
             .columnAndJson("REPLICA", "replicaId", row -> row.member.getReplicaId(), ColumnLayout.NAME)
             .columnAndJson("ROLE", "role", MemberRow::role)
-            .columnAndJson("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.withHideOrder(1))
             .json("matchIndex", row -> row.matchIndex().orElse(0L))
-            .column("MATCH", MemberRow::matchIndex, UNKNOWN_PLACEHOLDER_LAYOUT.dropOrder(2))
+            .column("MATCH", MemberRow::matchIndex, UNKNOWN_PLACEHOLDER_LAYOUT.withHideOrder(2))
             .json("lagEntries", row -> row.lag().orElse(-1L))
             .column("LAG", MemberRow::lag, UNKNOWN_PLACEHOLDER_LAYOUT)
             .columnAndJson("STATE", "state", MemberRow::stateText, ColumnLayout.PLAIN.wrapped())
@@ -147,9 +148,9 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                                     .filter(peer -> peer.getCaughtUp() && !peer.getSilent())
                                     .isPresent())
             .json("drained", MemberRow::drained)
-            .json("silent", row -> row.progressValue(PeerProgress::getSilent, false))
-            .json("silentMillis", row -> row.progressValue(PeerProgress::getSilentMillis, 0L))
-            .json("neverAnswered", row -> row.progressValue(PeerProgress::getNeverAnswered, false))
+            .json("silent", row -> row.replicationProgressField(PeerProgress::getSilent, false))
+            .json("silentMillis", row -> row.replicationProgressField(PeerProgress::getSilentMillis, 0L))
+            .json("neverAnswered", row -> row.replicationProgressField(PeerProgress::getNeverAnswered, false))
             .json(
                     "hollow",
                     row -> row.isRespondingReplica()
@@ -157,7 +158,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                             : row.peer.map(PeerProgress::getHollow).orElse(false))
             .json("address", row -> row.member.getPeerAddress());
 
-    private void show(DescribeReplicaResponse status, String problem, List<Integer> drainedIds) {
+    private void printStatus(DescribeReplicaResponse status, String problem, List<Integer> drainedIds) {
         List<MemberRow> members = status.getMembersList().stream()
                 .map(member -> new MemberRow(
                         member,
@@ -175,9 +176,9 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                 .put("handingOverTo", status.getHandingOverTo())
                 .put("flush", flushModeText(status))
                 .put("problem", problem);
-        body.set("members", MEMBERS.toJsonArray(members));
+        body.set("members", MEMBER_FIELDS.toJsonArray(members));
         status.getRetiredIdsList().forEach(body.putArray("retiredIds")::add);
-        connection.show("RaftStatus", body, () -> {
+        connection.printResult("RaftStatus", body, () -> {
             String newline = System.lineSeparator();
             return (problem.isEmpty() ? "" : "!! " + problem + newline)
                     + TextFormatting.format(
@@ -188,7 +189,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                             status.getLastIndex(),
                             flushModeText(status),
                             status.getReplicaId())
-                    + TerminalTable.of(MEMBERS, members)
+                    + TerminalTable.render(MEMBER_FIELDS, members)
                     + (status.getRetiredIdsCount() == 0
                             ? ""
                             : "retired ids, which cannot be reused: " + status.getRetiredIdsList() + newline);

@@ -129,7 +129,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                             + " would create. Run the command as that user, for example with sudo -u. If the broker"
                             + " runs as root, change the owner of the data to root. Nothing was changed");
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot read the owner of " + identity + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot read the owner of " + identity + ": " + FileErrorText.describe(e));
         }
     }
 
@@ -248,7 +248,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                     "Lost: all data stored only on replicas %s after entry %d%n",
                     deadReplicas.keySet(), p.source().lastIndex()));
         });
-        outputOptions.show("Recovery", body, text::toString);
+        outputOptions.printResult("Recovery", body, text::toString);
     }
 
     private static String formatMembers(List<RaftMember> members) {

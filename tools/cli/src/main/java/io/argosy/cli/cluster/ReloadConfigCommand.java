@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
         footer = "argosy raft reload --replica 2")
 final class ReloadConfigCommand extends SingleReplicaCommand {
 
-    private static final OutputFields<ReloadedKey> KEYS = new OutputFields<ReloadedKey>()
+    private static final OutputFields<ReloadedKey> RELOADED_KEY_FIELDS = new OutputFields<ReloadedKey>()
             .json("name", ReloadedKey::getName)
             .json("before", ReloadedKey::getBefore)
             .json("now", ReloadedKey::getNow)
@@ -44,8 +44,8 @@ final class ReloadConfigCommand extends SingleReplicaCommand {
             response = reload(admin, group, true);
         }
         ObjectNode body = JsonDocuments.newObject().put("replicaId", id);
-        body.set("keys", KEYS.toJsonArray(response.getKeysList()));
-        connection.showText("Reloaded", body, "replica " + id + ": " + summarizeKeys(response.getKeysList()));
+        body.set("keys", RELOADED_KEY_FIELDS.toJsonArray(response.getKeysList()));
+        connection.printOneLineResult("Reloaded", body, "replica " + id + ": " + summarizeKeys(response.getKeysList()));
     }
 
     private ReloadResponse reload(AdminClient admin, Group group, boolean mayDelete) {

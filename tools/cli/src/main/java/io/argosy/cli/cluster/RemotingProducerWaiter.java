@@ -59,11 +59,11 @@ record RemotingProducerWaiter(
             notePrinter.accept(
                     "waiting " + Durations.format(pause) + " for remoting producers to refresh their routes");
             sleeper.accept(pause);
-        } while (receivesMessages(id));
+        } while (replicaHasActiveProducers(id));
         return true;
     }
 
-    private boolean receivesMessages(int id) {
+    private boolean replicaHasActiveProducers(int id) {
         return replicas.get().stream()
                 .filter(response -> response.getReplicaId() == id)
                 .map(DescribeReplicaResponse::getRemotingProducers)

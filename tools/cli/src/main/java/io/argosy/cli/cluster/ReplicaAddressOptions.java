@@ -56,6 +56,7 @@ final class ReplicaAddressOptions {
                 .setPeerAddress(peerAddress())
                 .setClientAddress(clientAddress == null ? withPortOffset(-1) : clientAddress)
                 .setAdminAddress(adminAddress == null ? withPortOffset(1) : adminAddress);
-        MembershipOperations.add(cluster, group, learner.build(), adminAddress != null, () -> withPortOffset(-1));
+        MembershipOperations.addLearner(
+                cluster, group, learner.build(), adminAddress != null, () -> withPortOffset(-1));
     }
 }

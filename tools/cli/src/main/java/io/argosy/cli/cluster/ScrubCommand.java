@@ -79,9 +79,9 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
         for (GroupResult<ScrubResults> part :
                 fanOut.query(admin, groups, group -> scrub(admin, group, groupLabel(group, groups)))) {
             ScrubResults found = part.response();
-            show(part.group(), groupLabel(part.group(), groups), found.responses, found.failures);
+            printScrubResults(part.group(), groupLabel(part.group(), groups), found.responses, found.failures);
             if (!found.failures.isEmpty() || found.responses.values().stream().anyMatch(s -> s.getOpenCount() > 0)) {
-                fanOut.markPartial();
+                fanOut.markResultPartial();
             }
         }
     }
@@ -139,7 +139,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                 .setBegin(true)
                 .setBytesPerSecond(bytesPerSecond)
                 .build();
-        return admin.requestAt(replica.adminAddress(), stub -> stub.scrub(request))
+        return admin.sendRequestTo(replica.adminAddress(), stub -> stub.scrub(request))
                 .getFinished();
     }
 
@@ -160,7 +160,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                     continue;
                 }
                 try {
-                    ScrubResponse now = admin.requestAt(
+                    ScrubResponse now = admin.sendRequestTo(
                             scrub.replica.adminAddress(), stub -> stub.scrub(ScrubRequest.getDefaultInstance()));
                     responses.put(replica, now);
                     boolean read = now.getFinished() > scrub.scrubCountBefore;
@@ -191,7 +191,8 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                 replica, now.getDoneBytes(), now.getTotalBytes(), now.getDamaged(), now.getRepaired());
     }
 
-    private void show(Group group, String label, Map<Integer, ScrubResponse> responses, Map<Integer, String> failures) {
+    private void printScrubResults(
+            Group group, String label, Map<Integer, ScrubResponse> responses, Map<Integer, String> failures) {
         var body = JsonDocuments.newObject().put("group", group.name());
         var list = body.putArray("replicas");
         StringBuilder text = new StringBuilder();
@@ -217,6 +218,6 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
             }
             text.append(label).append(replica).append(": ").append(problem).append(System.lineSeparator());
         });
-        connection.show("Scrubbed", body, text::toString);
+        connection.printResult("Scrubbed", body, text::toString);
     }
 }

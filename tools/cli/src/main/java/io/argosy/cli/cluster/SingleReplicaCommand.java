@@ -48,6 +48,6 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
     }
 
     final void printResult(String kind, String summary) {
-        connection.showText(kind, JsonDocuments.newObject().put("replicaId", id), summary);
+        connection.printOneLineResult(kind, JsonDocuments.newObject().put("replicaId", id), summary);
     }
 }

@@ -85,7 +85,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                     connection.clusterLabel(),
                     () -> "--prune removes the resources that the files do not list; --dry-run shows which ones");
         }
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             ClusterState cluster = new ClusterState(admin, fanOut);
             ChangeRunner runner = new ChangeRunner(admin, this::printNoteOnce);
@@ -101,7 +101,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                 changes.forEach(this::print);
             }
             printReport(plan, changes, executes ? changes.size() : 0);
-            boolean differs = !plan.kept().isEmpty() || (checkOnly && !changes.isEmpty());
+            boolean differs = !plan.unprunedResources().isEmpty() || (checkOnly && !changes.isEmpty());
             return differs ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
     }
@@ -117,13 +117,13 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         AdminClient admin = runner.admin();
         DesiredConfig desired = plan.desired();
         if (ConfigSchema.needsClusterSettings(desired.sectionKeys())) {
-            new ClusterSettingsPlanner(admin, connection, plan).addStep();
+            new ClusterSettingsPlanner(admin, connection, plan).addStepToPlan();
         }
         if (desired.hasSection(ConfigSchema.TOPICS)) {
-            new TopicPlanner(admin, cluster, runner, plan).addSteps();
+            new TopicPlanner(admin, cluster, runner, plan).addStepsToPlan();
         }
         if (desired.hasSection(ConfigSchema.GROUPS)) {
-            new GroupPlanner(admin, cluster, runner, plan).addSteps();
+            new GroupPlanner(admin, cluster, runner, plan).addStepsToPlan();
         }
         plan.validate();
         DeletedResource.Kind.TOPIC
@@ -147,8 +147,9 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                 }
                 throw new CommandFailure(
                         applied == 0 ? failure.exitCode() : CliExitCodes.PARTIAL,
-                        "stopped after " + applied + " of " + TextFormatting.count(changes.size(), "change") + ", at "
-                                + step.subject() + ": " + failure.getMessage()
+                        "stopped after " + applied + " of " + TextFormatting.formatCount(changes.size(), "change")
+                                + ", at "
+                                + step.resourceDescription() + ": " + failure.getMessage()
                                 + ". Fix the cause, then run the command again to make the remaining changes");
             }
             step.changes().forEach(this::print);
@@ -159,7 +160,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
     /** Prints nothing for JSON or YAML output, where the final report lists all changes. */
     private void print(Change change) {
         if (connection.output().isTable()) {
-            connection.showText(JSON_KIND, change.json(), change.text());
+            connection.printOneLineResult(JSON_KIND, change.json(), change.text());
         }
     }
 
@@ -171,7 +172,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             items.add(changes.get(i).json().put("applied", i < applied));
         }
         ArrayNode kept = body.put("unlisted", plan.unlistedResourceCount()).putArray("kept");
-        for (Plan.KeptResource resource : plan.kept()) {
+        for (Plan.KeptResource resource : plan.unprunedResources()) {
             kept.addObject()
                     .put("resource", resource.section().resourceLabel())
                     .put("name", resource.name())
@@ -181,10 +182,11 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         }
         String summary = changes.isEmpty()
                 ? "no changes"
-                : TextFormatting.count(changes.size(), "change") + (applied > 0 ? " applied" : " to apply");
+                : TextFormatting.formatCount(changes.size(), "change") + (applied > 0 ? " applied" : " to apply");
         String unlisted = plan.unlistedResourceCount() == 0
                 ? ""
-                : "; " + TextFormatting.count(plan.unlistedResourceCount(), "unlisted resource") + " left unchanged";
-        connection.showText(JSON_KIND, body, summary + unlisted);
+                : "; " + TextFormatting.formatCount(plan.unlistedResourceCount(), "unlisted resource")
+                        + " left unchanged";
+        connection.printOneLineResult(JSON_KIND, body, summary + unlisted);
     }
 }

@@ -37,23 +37,23 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
                 // A user's permission list can be long, so show only the added and removed permissions instead of the
                 // old and new lists.
                 return Stream.concat(
-                                missingItems(newValue, oldValue.get()).map(item -> "grant " + item),
-                                missingItems(oldValue.get(), newValue).map(item -> "revoke " + item))
+                                itemsMissingFrom(newValue, oldValue.get()).map(item -> "grant " + item),
+                                itemsMissingFrom(oldValue.get(), newValue).map(item -> "revoke " + item))
                         .collect(Collectors.joining(", ", setting + " [", "]"));
             }
             return setting + " " + oldValue.map(Difference::text).orElse("unset") + " -> " + text(newValue);
         }
 
         private static String text(JsonNode value) {
-            return value.isArray() ? items(value).toString() : value.asText();
+            return value.isArray() ? toStringList(value).toString() : value.asText();
         }
 
-        private static Stream<String> missingItems(JsonNode list, JsonNode in) {
-            List<String> present = items(in);
-            return items(list).stream().filter(item -> !present.contains(item));
+        private static Stream<String> itemsMissingFrom(JsonNode list, JsonNode in) {
+            List<String> present = toStringList(in);
+            return toStringList(list).stream().filter(item -> !present.contains(item));
         }
 
-        private static List<String> items(JsonNode list) {
+        private static List<String> toStringList(JsonNode list) {
             List<String> items = new ArrayList<>();
             list.forEach(item -> items.add(item.asText()));
             return items;

@@ -21,10 +21,11 @@ record ChangeRunner(AdminClient admin, Consumer<String> notePrinter) {
      * @param brokerGroups the names of the broker groups to change; empty for all
      */
     void apply(ClusterChange change, List<String> brokerGroups) {
-        run(brokerGroups, fanOut -> change.apply(admin, fanOut).notes().forEach(notePrinter));
+        runOnBrokerGroups(
+                brokerGroups, fanOut -> change.apply(admin, fanOut).notes().forEach(notePrinter));
     }
 
-    void run(List<String> brokerGroups, Consumer<BrokerGroupFanOut> requests) {
+    void runOnBrokerGroups(List<String> brokerGroups, Consumer<BrokerGroupFanOut> requests) {
         BrokerGroupFanOut fanOut = new BrokerGroupFanOut(notePrinter, brokerGroups);
         requests.accept(fanOut);
         if (fanOut.exitCode() != CliExitCodes.OK) {

@@ -1,10 +1,10 @@
 package io.argosy.cli.config;
 
 import static io.argosy.cli.config.ConfigSchema.CLUSTER;
-import static io.argosy.cli.config.ConfigSchema.DISABLED;
 import static io.argosy.cli.config.ConfigSchema.NAMESPACES;
 import static io.argosy.cli.config.ConfigSchema.SECRET_SOURCE;
 import static io.argosy.cli.config.ConfigSchema.USERS;
+import static io.argosy.cli.config.ConfigSchema.USER_DISABLED_SETTING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.BooleanNode;
@@ -61,11 +61,11 @@ final class ClusterSettingsPlanner {
         this.connection = connection;
         this.plan = plan;
         this.editor = new ClusterSettingsEditor(admin, connection::printNote);
-        editor.requireAllGroups();
+        editor.requireAllBrokerGroupsAvailable();
         this.oldSettings = editor.read();
     }
 
-    void addStep() {
+    void addStepToPlan() {
         ClusterSettings.Builder current = oldSettings.toBuilder();
         plan.desired()
                 .resources(CLUSTER)
@@ -120,7 +120,7 @@ final class ClusterSettingsPlanner {
             if (!plan.options().checkOnly()) {
                 planSecret(desired, entry.user(), users.containsKey(name));
             }
-            if (entry.user().getDisabled() && desired.get(DISABLED).isEmpty()) {
+            if (entry.user().getDisabled() && desired.get(USER_DISABLED_SETTING).isEmpty()) {
                 connection.printNote(
                         "note: user " + name + " stays disabled; set 'disabled: false' to enable the user");
             }
@@ -133,7 +133,8 @@ final class ClusterSettingsPlanner {
                 USERS,
                 enabled,
                 name -> Optional.of("this command runs as that user").filter(any -> name.equals(plan.callerName()))));
-        var disabling = new Change.Difference(DISABLED.name(), Optional.of(BooleanNode.FALSE), BooleanNode.TRUE);
+        var disabling =
+                new Change.Difference(USER_DISABLED_SETTING.name(), Optional.of(BooleanNode.FALSE), BooleanNode.TRUE);
         usersToDisable.forEach(name -> changes.add(new Change(Change.Action.ALTER, USERS, name, List.of(disabling))));
     }
 
@@ -169,7 +170,7 @@ final class ClusterSettingsPlanner {
             // the cluster, 'argosy apply' must also work without the file.
             if (user.getSecretsCount() == 0) {
                 plan.addProblem(subject + "cannot read " + from.get().value() + ": "
-                        + (e instanceof IOException failure ? FileErrorText.of(failure) : e.getMessage()));
+                        + (e instanceof IOException failure ? FileErrorText.describe(failure) : e.getMessage()));
             }
         }
     }
@@ -192,7 +193,7 @@ final class ClusterSettingsPlanner {
 
     private void validate(ClusterSettings after) {
         ClusterSettingsValidator.validationError(after).ifPresent(plan::addProblem);
-        if (ClusterSettingsValidator.addsTenantLimits(oldSettings, after)) {
+        if (ClusterSettingsValidator.addsPerUserLimits(oldSettings, after)) {
             plan.requireFeatureLevel(
                     "a user's topics, groups or remoting-admin setting", Feature.TENANT_LIMITS.level());
         }

@@ -122,7 +122,7 @@ final class ClusterState {
                                         stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()))
                                 .getFeatureLevel())
                 .filter(level -> level != 0)
-                .orElseGet(() -> admin.describe(brokerGroup).getFeatureLevelInForce());
+                .orElseGet(() -> admin.describeBrokerGroup(brokerGroup).getFeatureLevelInForce());
     }
 
     /** Describes the use of a topic in each broker group that hosts it. */

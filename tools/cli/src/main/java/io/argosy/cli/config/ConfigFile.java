@@ -17,10 +17,10 @@ import java.util.regex.Pattern;
 /**
  * The text of one configuration file, with Unix line ends and without byte order marks.
  *
- * @param label the name of the file in error messages
+ * @param displayName the name of the file in error messages
  * @param directory the directory against which relative file names in the text are resolved
  */
-record ConfigFile(String label, Path directory, String text) {
+record ConfigFile(String displayName, Path directory, String text) {
 
     static final int BYTES_MAX = 16 << 20;
 
@@ -40,7 +40,7 @@ record ConfigFile(String label, Path directory, String text) {
                 return read(label, file.resolveSibling(""), in);
             }
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read " + label + ": " + FileErrorText.of(e));
+            throw CommandFailure.usage("cannot read " + label + ": " + FileErrorText.describe(e));
         }
     }
 

@@ -73,11 +73,11 @@ final class ConfigFileParser {
     private void parseFile() {
         // The YAML library rejects a document that follows "..." without "---", as in concatenated files.
         String text = file.text().replaceAll("(?m)^\\.\\.\\.(?=\\s)(?!\\s*%)", "---");
-        List<Node> documents = YamlFile.parseDocuments(file.label(), text, ConfigFile.BYTES_MAX).stream()
+        List<Node> documents = YamlFile.parseDocuments(file.displayName(), text, ConfigFile.BYTES_MAX).stream()
                 .filter(document -> !isNull(document))
                 .toList();
         if (documents.isEmpty()) {
-            problems.add(file.label() + ":1: the file is empty; its sections can be " + sectionKeys());
+            problems.add(file.displayName() + ":1: the file is empty; its sections can be " + sectionKeys());
             return;
         }
         documents.forEach(this::parseDocument);
@@ -86,14 +86,14 @@ final class ConfigFileParser {
         boolean isJson = documents.get(documents.size() - 1) instanceof MappingNode last
                 && last.getFlowStyle() == FlowStyle.FLOW;
         if (prune && !isJson && !file.hasEndMarker()) {
-            problems.add(file.label() + ":" + file.text().lines().count()
+            problems.add(file.displayName() + ":" + file.text().lines().count()
                     + ": the file may be truncated, because its last line is not '...'. With --prune, a missing part"
                     + " would be deleted from the cluster. If the file is complete, add that line");
         }
     }
 
     private void parseDocument(Node document) {
-        entries(document, "the sections " + sectionKeys()).forEach((key, entry) -> {
+        mappingEntriesByKey(document, "the sections " + sectionKeys()).forEach((key, entry) -> {
             Optional<Section<?, ?>> section = ConfigSchema.SECTIONS.stream()
                     .filter(each -> each.key().equals(key))
                     .findFirst();
@@ -133,7 +133,7 @@ final class ConfigFileParser {
                 }
             }
         } else {
-            entries(body, "'NAME:' for each " + section.resourceLabel())
+            mappingEntriesByKey(body, "'NAME:' for each " + section.resourceLabel())
                     .forEach((name, resource) -> addResource(
                             section,
                             name,
@@ -153,7 +153,7 @@ final class ConfigFileParser {
 
     private <S, B> List<Setting.Value<S, B, ?>> parseSettingValues(Section<S, B> section, String name, Node body) {
         List<Setting.Value<S, B, ?>> values = new ArrayList<>();
-        entries(body, "the settings of " + section.describe(name) + " as 'key: value' lines")
+        mappingEntriesByKey(body, "the settings of " + section.describe(name) + " as 'key: value' lines")
                 .forEach((key, entry) -> {
                     Optional<Setting<S, B, ?>> setting = section.settings().stream()
                             .filter(each -> each.name().equals(key))
@@ -210,7 +210,7 @@ final class ConfigFileParser {
      *
      * @param expected describes the contents, for the error if the node is not a mapping
      */
-    private Map<String, NodeTuple> entries(Node node, String expected) {
+    private Map<String, NodeTuple> mappingEntriesByKey(Node node, String expected) {
         Map<String, NodeTuple> all = new LinkedHashMap<>();
         if (!isNull(node)) {
             collectEntries(node, expected, all, 0);
@@ -266,6 +266,6 @@ final class ConfigFileParser {
     }
 
     private String location(Node node) {
-        return YamlFile.location(file.label(), node.getStartMark());
+        return YamlFile.location(file.displayName(), node.getStartMark());
     }
 }

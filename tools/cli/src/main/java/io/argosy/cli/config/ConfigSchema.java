@@ -45,9 +45,9 @@ final class ConfigSchema {
     /** The name of a namespace, paired with the cluster-wide settings in which the namespace is stored. */
     record NamespaceEntry(ClusterSettings.Builder settings, String name) {}
 
-    static final Setting<ClusterSettings.Builder, ClusterSettings.Builder, AccessMode> ACCESS = Setting.of(
+    static final Setting<ClusterSettings.Builder, ClusterSettings.Builder, AccessMode> ACCESS_MODE_SETTING = Setting.of(
             "access",
-            ValueType.choice(AccessMode.class, "ACCESS_MODE_"),
+            ValueType.oneOf(AccessMode.class, "ACCESS_MODE_"),
             ClusterSettings.Builder::getAccess,
             (settings, mode) -> settings.setAccess(mode)
                     .setSignaturesEnd(settings.getSignaturesEnd() || mode != AccessMode.ACCESS_MODE_OFF));
@@ -58,7 +58,7 @@ final class ConfigSchema {
             "cluster",
             name -> Optional.empty(),
             List.of(
-                    ACCESS,
+                    ACCESS_MODE_SETTING,
                     Setting.of(
                             "permissions-for-all",
                             ValueType.PERMISSIONS,
@@ -77,9 +77,9 @@ final class ConfigSchema {
                             entry -> entry.settings.getNamespaceReservesOrDefault(entry.name, 0),
                             (entry, bytes) -> NamespaceCommand.setReservedSpace(entry.settings, entry.name, bytes)))));
 
-    static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUES = Setting.optional(
+    static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUE_COUNT_SETTING = Setting.optional(
             "queues",
-            ValueType.count(TopicLimits.QUEUES_MIN, Integer.MAX_VALUE),
+            ValueType.integerInRange(TopicLimits.QUEUES_MIN, Integer.MAX_VALUE),
             topic -> Optional.of(topic.queueCount()).filter(count -> count > 0),
             AlterTopicRequest.Builder::setQueueCount);
 
@@ -87,7 +87,7 @@ final class ConfigSchema {
      * The topic setting that lists the broker groups that host the topic. Its setter does nothing, because
      * {@link TopicPlanner} sends separate requests to add a topic to broker groups.
      */
-    static final Setting<TopicState, AlterTopicRequest.Builder, List<String>> BROKER_GROUP = Setting.optional(
+    static final Setting<TopicState, AlterTopicRequest.Builder, List<String>> BROKER_GROUP_SETTING = Setting.optional(
             "broker-group",
             ValueType.NAMES,
             topic -> Optional.of(topic.hostingBrokerGroups()).filter(hosts -> !hosts.isEmpty()),
@@ -97,15 +97,15 @@ final class ConfigSchema {
      * The topic setting for the number of broker groups that host the topic. Its setter does nothing, because
      * {@link TopicPlanner} sends separate requests to add a topic to broker groups.
      */
-    static final Setting<TopicState, AlterTopicRequest.Builder, Integer> BROKER_GROUP_COUNT = Setting.optional(
+    static final Setting<TopicState, AlterTopicRequest.Builder, Integer> BROKER_GROUP_COUNT_SETTING = Setting.optional(
             "groups",
-            ValueType.count(1, Short.MAX_VALUE),
+            ValueType.integerInRange(1, Short.MAX_VALUE),
             topic -> Optional.of(topic.hostingBrokerGroups().size()).filter(count -> count > 0),
             (request, count) -> {});
 
-    static final Setting<TopicState, AlterTopicRequest.Builder, TopicType> TYPE = Setting.of(
+    static final Setting<TopicState, AlterTopicRequest.Builder, TopicType> TOPIC_TYPE_SETTING = Setting.of(
             "type",
-            ValueType.choice(TopicType.class, "TOPIC_TYPE_"),
+            ValueType.oneOf(TopicType.class, "TOPIC_TYPE_"),
             topic -> topic.settings().getType(),
             AlterTopicRequest.Builder::setType);
 
@@ -122,10 +122,10 @@ final class ConfigSchema {
             "topic",
             ResourceNames::topicNameError,
             List.of(
-                    QUEUES,
-                    BROKER_GROUP,
-                    BROKER_GROUP_COUNT,
-                    TYPE,
+                    QUEUE_COUNT_SETTING,
+                    BROKER_GROUP_SETTING,
+                    BROKER_GROUP_COUNT_SETTING,
+                    TOPIC_TYPE_SETTING,
                     Setting.optional(
                             "retention",
                             ValueType.duration(TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX),
@@ -133,13 +133,13 @@ final class ConfigSchema {
                             AlterTopicRequest.Builder::setRetentionMillis),
                     Setting.of(
                             "when-full",
-                            ValueType.choice(WhenFull.class, "WHEN_FULL_"),
+                            ValueType.oneOf(WhenFull.class, "WHEN_FULL_"),
                             topic -> topic.settings().getWhenFull(),
                             AlterTopicRequest.Builder::setWhenFull),
                     RESERVED_SPACE,
                     Setting.of(
                             "permission",
-                            ValueType.choice(TopicPermission.class, "TOPIC_PERMISSION_"),
+                            ValueType.oneOf(TopicPermission.class, "TOPIC_PERMISSION_"),
                             topic -> topic.settings().getPermission(),
                             AlterTopicRequest.Builder::setPermission)));
 
@@ -151,7 +151,7 @@ final class ConfigSchema {
             List.of(
                     Setting.of(
                             "attempts",
-                            ValueType.countOrDefault(ConsumerGroupSettings.ATTEMPTS_MAX),
+                            ValueType.integerOrDefault(ConsumerGroupSettings.ATTEMPTS_MAX),
                             ConfigureGroupRequest::getAttempts,
                             ConfigureGroupRequest.Builder::setAttempts),
                     Setting.of(
@@ -163,7 +163,7 @@ final class ConfigSchema {
                                     ConfigureGroupRequest.Delays.newBuilder().addAllMillis(millis))),
                     Setting.optional(
                             "from",
-                            ValueType.choice(Map.of("earliest", false, "latest", true)),
+                            ValueType.oneOf(Map.of("earliest", false, "latest", true)),
                             group -> Optional.of(group.getStartsAtEnd()).filter(any -> group.hasStartsAtEnd()),
                             ConfigureGroupRequest.Builder::setStartsAtEnd),
                     Setting.of(
@@ -174,7 +174,7 @@ final class ConfigSchema {
                             ConfigureGroupRequest.Builder::setKeepFiltersMillis),
                     Setting.of(
                             "if-all-fail",
-                            ValueType.choice(Map.of(
+                            ValueType.oneOf(Map.of(
                                             "wait", IfAllFail.IF_ALL_FAIL_WAIT,
                                             "continue", IfAllFail.IF_ALL_FAIL_GO_ON,
                                             "default", IfAllFail.IF_ALL_FAIL_UNSPECIFIED))
@@ -198,7 +198,7 @@ final class ConfigSchema {
     static final Setting<UserEntry, UserEntry, String> SECRET_SOURCE =
             Setting.optional("secret-from", ValueType.TEXT, entry -> Optional.empty(), (entry, file) -> {});
 
-    static final Setting<UserEntry, UserEntry, Boolean> DISABLED = Setting.of(
+    static final Setting<UserEntry, UserEntry, Boolean> USER_DISABLED_SETTING = Setting.of(
             "disabled",
             ValueType.BOOLEAN,
             entry -> entry.user.getDisabled(),
@@ -216,7 +216,7 @@ final class ConfigSchema {
                                             ValueType.BOOLEAN,
                                             entry -> entry.user.getSuperuser(),
                                             (entry, value) -> entry.user.setSuperuser(value)),
-                                    DISABLED,
+                                    USER_DISABLED_SETTING,
                                     Setting.of(
                                             "remoting-admin",
                                             ValueType.BOOLEAN,
@@ -224,7 +224,7 @@ final class ConfigSchema {
                                             (entry, value) -> entry.user.setRemotingAdminDisabled(!value)),
                                     Setting.optional(
                                             "certificates-since",
-                                            ValueType.TIME,
+                                            ValueType.TIMESTAMP,
                                             entry -> emptyIfZero(entry.user.getCertificatesSinceMillis()),
                                             (entry, millis) -> entry.user.setCertificatesSinceMillis(millis)),
                                     Setting.of(

@@ -30,6 +30,6 @@ public final class ExportCommand extends ClusterClientCommand implements Runnabl
     public void run() {
         ExportConfig query = sections.isEmpty() ? new ExportConfig() : new ExportConfig(sections);
         ExportConfig.Result config = connection.run(query, new BrokerGroupFanOut(connection::printNote));
-        connection.show(config, config::yaml);
+        connection.printResult(config, config::yaml);
     }
 }

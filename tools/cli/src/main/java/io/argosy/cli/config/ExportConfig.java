@@ -66,7 +66,7 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
                                     .getSuperuser(),
                     "only superusers can export cluster settings, namespaces and users: run 'argosy export --sections topics,groups'");
             ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, fanOut::printNote);
-            editor.requireAllGroups();
+            editor.requireAllBrokerGroupsAvailable();
             addClusterSettings(editor.read().toBuilder(), all);
         }
         if (sections.contains(ConfigSchema.TOPICS.key())) {
@@ -97,11 +97,11 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         cluster.topics().forEach((name, topic) -> {
             if (ResourceNames.creatableBySend(name)) {
                 ObjectNode values = ConfigSchema.TOPICS.export(topic);
-                values.remove(ConfigSchema.BROKER_GROUP_COUNT.name());
+                values.remove(ConfigSchema.BROKER_GROUP_COUNT_SETTING.name());
                 if (cluster.brokerGroups().size() == 1) {
                     // The cluster has only one broker group, so leave its name out of the exported topic. The file can
                     // then be applied to a cluster whose broker group has another name.
-                    values.remove(ConfigSchema.BROKER_GROUP.name());
+                    values.remove(ConfigSchema.BROKER_GROUP_SETTING.name());
                 }
                 topics.set(name, values);
             }

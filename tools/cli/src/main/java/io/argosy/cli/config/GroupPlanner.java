@@ -18,16 +18,16 @@ import java.util.Map;
 /** Plans the changes to consumer groups. */
 record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner, Plan plan) {
 
-    void addSteps() {
+    void addStepsToPlan() {
         var listed = plan.desired().resources(GROUPS);
         Map<String, ConfigureGroupRequest> existing = cluster.consumerGroups(listed::containsKey);
-        listed.forEach((name, desired) -> addStep(
+        listed.forEach((name, desired) -> addStepToPlan(
                 desired,
                 existing.containsKey(name),
                 existing.getOrDefault(name, ConfigureGroupRequest.getDefaultInstance())));
         for (String name : plan.namesToPrune(
                 GROUPS,
-                plan.namesInScope(AccessPermission.Resource.GROUP, cluster.groupNames()),
+                plan.namesManagedByCaller(AccessPermission.Resource.GROUP, cluster.groupNames()),
                 group -> plan.findClientUsing(client -> client.getGroup().equals(group)))) {
             plan.requireManageAccess(AccessPermission.Resource.GROUP, name);
             plan.addStep(
@@ -37,7 +37,7 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         }
     }
 
-    private void addStep(
+    private void addStepToPlan(
             Resource<ConfigureGroupRequest, ConfigureGroupRequest.Builder> desired,
             boolean exists,
             ConfigureGroupRequest current) {
@@ -76,7 +76,7 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     private void delete(String name) {
         DeleteGroupRequest request =
                 DeleteGroupRequest.newBuilder().setName(name).build();
-        runner.run(List.of(), fanOut -> {
+        runner.runOnBrokerGroups(List.of(), fanOut -> {
             GroupSettingsByBrokerGroup.requireNoConsumers(
                     admin, fanOut, cluster.brokerGroups(), name, "so the consumer group was not deleted");
             fanOut.sendChange(admin, cluster.brokerGroups(), stub -> stub.deleteGroup(request));

@@ -30,7 +30,7 @@ final class Plan {
      */
     record Step(List<Change> changes, Map<String, PlannedChange> changesByBrokerGroup, Runnable action) {
 
-        String subject() {
+        String resourceDescription() {
             return changes.get(0).section().describe(changes.get(0).name());
         }
     }
@@ -62,7 +62,7 @@ final class Plan {
     private final Problems problems = new Problems(CliExitCodes.REJECTED);
     private final List<Step> updates = new ArrayList<>();
     private final List<Step> deletions = new ArrayList<>();
-    private final List<KeptResource> kept = new ArrayList<>();
+    private final List<KeptResource> unprunedResources = new ArrayList<>();
     private int unlistedResourceCount;
     private Optional<ClusterSettings> settings = Optional.empty();
 
@@ -100,8 +100,8 @@ final class Plan {
         return Stream.concat(updates.stream(), deletions.stream()).toList();
     }
 
-    List<KeptResource> kept() {
-        return kept;
+    List<KeptResource> unprunedResources() {
+        return unprunedResources;
     }
 
     /**
@@ -191,9 +191,10 @@ final class Plan {
                 continue;
             }
             if (options.prune) {
-                usage.reasonToKeep(name)
+                usage.reasonNotToPrune(name)
                         .ifPresentOrElse(
-                                reason -> kept.add(new KeptResource(section, name, reason)), () -> removed.add(name));
+                                reason -> unprunedResources.add(new KeptResource(section, name, reason)),
+                                () -> removed.add(name));
             } else {
                 unlistedResourceCount++;
             }
@@ -206,7 +207,7 @@ final class Plan {
     interface UsageCheck {
 
         /** Returns why the resource must not be removed, or empty if it can be removed. */
-        Optional<String> reasonToKeep(String name);
+        Optional<String> reasonNotToPrune(String name);
     }
 
     /** Returns a message that names a connected client that matches the predicate, if there is one. */
@@ -221,7 +222,7 @@ final class Plan {
      * Returns the topics or consumer groups that the caller's files are responsible for: those that it manages, and not
      * those of other teams that it only uses. A caller that manages none, such as a job that detects drift, gets all.
      */
-    List<String> namesInScope(AccessPermission.Resource type, Collection<String> names) {
+    List<String> namesManagedByCaller(AccessPermission.Resource type, Collection<String> names) {
         boolean managesAny = caller.getGrantsList().stream()
                 .anyMatch(grant -> grant.getAction() == AccessPermission.Action.MANAGE.proto()
                         && !grant.getResource().equals("cluster"));
@@ -240,7 +241,7 @@ final class Plan {
     }
 
     private Optional<AccessPermission> missingPermission(AccessPermission.Resource type, String name) {
-        return Optional.of(AccessPermission.to(AccessPermission.Action.MANAGE, type, name))
+        return Optional.of(AccessPermission.forAction(AccessPermission.Action.MANAGE, type, name))
                 .filter(needed -> !caller.getSuperuser() && !callerPermissions.allows(caller.getUser(), needed));
     }
 

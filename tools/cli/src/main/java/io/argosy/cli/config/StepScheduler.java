@@ -34,7 +34,7 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
             Map<Integer, String> rejected = rejectionsByStep(tried);
             if (rejected.isEmpty() || rejected.size() >= rejectedBefore) {
                 rejected.forEach(
-                        (index, error) -> plan.addProblem(tried.get(index).subject() + ": " + error));
+                        (index, error) -> plan.addProblem(tried.get(index).resourceDescription() + ": " + error));
                 plan.validate();
                 return tried;
             }

@@ -1,11 +1,11 @@
 package io.argosy.cli.config;
 
-import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP;
-import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP_COUNT;
-import static io.argosy.cli.config.ConfigSchema.QUEUES;
+import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP_COUNT_SETTING;
+import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP_SETTING;
+import static io.argosy.cli.config.ConfigSchema.QUEUE_COUNT_SETTING;
 import static io.argosy.cli.config.ConfigSchema.RESERVED_SPACE;
 import static io.argosy.cli.config.ConfigSchema.TOPICS;
-import static io.argosy.cli.config.ConfigSchema.TYPE;
+import static io.argosy.cli.config.ConfigSchema.TOPIC_TYPE_SETTING;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.Sleeper;
@@ -33,7 +33,7 @@ import java.util.Optional;
 /** Plans the changes to topics: their creation, their broker groups, their settings and their deletion. */
 record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner, Plan plan) {
 
-    void addSteps() {
+    void addStepsToPlan() {
         Map<String, TopicState> existing = cluster.topics();
         // Lower reserves first, so that one file can move a part of the reserve pool from one topic to another.
         List<Runnable> later = new ArrayList<>();
@@ -42,13 +42,13 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 .forEach((name, desired) -> planTopic(desired, existing.getOrDefault(name, TopicState.ABSENT), later));
         later.forEach(Runnable::run);
 
-        List<String> prunable = plan.namesInScope(
+        List<String> prunable = plan.namesManagedByCaller(
                 AccessPermission.Resource.TOPIC,
                 existing.keySet().stream()
                         .filter(ResourceNames::creatableBySend)
                         .toList());
         var probe = new TopicUsageProbe(System::nanoTime, Sleeper::sleep, runner::printNote);
-        for (String name : plan.namesToPrune(TOPICS, prunable, topic -> reasonToKeep(topic, probe))) {
+        for (String name : plan.namesToPrune(TOPICS, prunable, topic -> reasonNotToPrune(topic, probe))) {
             plan.requireManageAccess(AccessPermission.Resource.TOPIC, name);
             List<String> hosts = existing.getOrDefault(name, TopicState.ABSENT).hostingBrokerGroups();
             plan.addStep(
@@ -70,7 +70,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
      * Returns why {@code --prune} must not delete the topic, or empty if it is not in use. Brokers report
      * only a limited number of topics per client, so a client that exceeds this number is assumed to use every topic.
      */
-    private Optional<String> reasonToKeep(String topic, TopicUsageProbe probe) {
+    private Optional<String> reasonNotToPrune(String topic, TopicUsageProbe probe) {
         return plan.findClientUsing(client -> client.getTopicsList().contains(topic))
                 .or(() -> cluster.clients().stream()
                         .filter(ClientInfo::getMoreTopics)
@@ -78,7 +78,8 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                         .map(client -> "the connected client " + ControlCharEscaper.escape(client.getClientId())
                                 + " uses more topics than the brokers list. If it does not use this one, run 'argosy"
                                 + " topic delete " + topic + "'"))
-                .or(() -> probe.describeUse(topic, !plan.options().checkOnly(), () -> cluster.describeTopicUsage(topic))
+                .or(() -> probe.describeUsageIfInUse(
+                                topic, !plan.options().checkOnly(), () -> cluster.describeTopicUsage(topic))
                         .map(use -> use + ". To delete it anyway, run 'argosy topic delete "
                                 + ShellQuoting.quoteLastArgument(topic) + "'"));
     }
@@ -101,21 +102,21 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         if (problem.isPresent()) {
             plan.addProblem(desired.location() + ": topic " + desired.name() + ": " + problem.get());
         } else if (!lowersReservedSpace(desired, current)) {
-            later.add(() -> addStep(desired, changed, current, hosts));
+            later.add(() -> addStepToPlan(desired, changed, current, hosts));
         } else if (current.brokerGroupsWithoutTopic(hosts).isEmpty()) {
-            addStep(desired, changed, current, hosts);
+            addStepToPlan(desired, changed, current, hosts);
         } else {
             // The topic frees a reserve in its current broker groups, but needs one in the added broker groups.
             var settings = TopicUpdate.withoutQueuePlacement(desired);
-            addStep(settings, settings.changedValues(current), current, current.hostingBrokerGroups());
+            addStepToPlan(settings, settings.changedValues(current), current, current.hostingBrokerGroups());
             var placement = changed.stream()
                     .filter(TopicUpdate::isQueuePlacementSetting)
                     .toList();
-            later.add(() -> addStep(desired, placement, current, hosts));
+            later.add(() -> addStepToPlan(desired, placement, current, hosts));
         }
     }
 
-    private void addStep(
+    private void addStepToPlan(
             Resource<TopicState, AlterTopicRequest.Builder> desired,
             List<Setting.Value<TopicState, AlterTopicRequest.Builder, ?>> shown,
             TopicState current,
@@ -132,11 +133,13 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
      */
     private List<String> hostingBrokerGroups(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
-        Optional<List<String>> named = desired.get(BROKER_GROUP).map(Setting.Value::value);
+        Optional<List<String>> named = desired.get(BROKER_GROUP_SETTING).map(Setting.Value::value);
         if (named.isPresent()) {
             return named.get();
         }
-        int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(1);
+        int count = desired.get(BROKER_GROUP_COUNT_SETTING)
+                .map(Setting.Value::value)
+                .orElse(1);
         List<String> hosts = new ArrayList<>(current.hostingBrokerGroups());
         for (String name : BrokerGroupChooser.names(
                 BrokerGroupChooser.candidatesForTopic(desired.name(), cluster.brokerGroups()))) {
@@ -151,13 +154,16 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
         return brokerGroupsProblem(desired, current, hosts)
                 .or(() -> expansionProblem(desired, current, hosts))
-                .or(() -> desired.get(QUEUES).flatMap(queues -> queuesProblem(queues.value(), current, hosts)));
+                .or(() -> desired.get(QUEUE_COUNT_SETTING)
+                        .flatMap(queues -> queueCountError(queues.value(), current, hosts)));
     }
 
     private Optional<String> brokerGroupsProblem(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
-        int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(hosts.size());
-        if (desired.get(BROKER_GROUP).isPresent() && count != hosts.size()) {
+        int count = desired.get(BROKER_GROUP_COUNT_SETTING)
+                .map(Setting.Value::value)
+                .orElse(hosts.size());
+        if (desired.get(BROKER_GROUP_SETTING).isPresent() && count != hosts.size()) {
             return Optional.of("groups is " + count + ", but broker-group lists " + hosts + "; remove one of the two");
         }
         if (!hosts.containsAll(current.hostingBrokerGroups()) || count < hosts.size()) {
@@ -174,7 +180,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     private static Optional<String> expansionProblem(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
         List<String> added = current.brokerGroupsWithoutTopic(hosts);
-        TopicType type = desired.get(TYPE)
+        TopicType type = desired.get(TOPIC_TYPE_SETTING)
                 .map(Setting.Value::value)
                 .orElse(current.settings().getType());
         boolean changesFifo = !added.isEmpty() || type != current.settings().getType();
@@ -187,7 +193,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 : Optional.empty();
     }
 
-    private static Optional<String> queuesProblem(int queues, TopicState current, List<String> hosts) {
+    private static Optional<String> queueCountError(int queues, TopicState current, List<String> hosts) {
         int min = current.queueCount() + current.brokerGroupsWithoutTopic(hosts).size();
         if (queues < min) {
             return Optional.of("queues must be at least " + min + ", not " + queues + ", because "
@@ -203,7 +209,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     private void delete(String name) {
         DeleteTopicRequest request =
                 DeleteTopicRequest.newBuilder().setName(name).build();
-        runner.run(
+        runner.runOnBrokerGroups(
                 List.of(),
                 fanOut -> fanOut.sendChange(
                         admin,

@@ -36,9 +36,9 @@ record TopicUpdate(
     /** Returns whether the value decides the number of the topic's queues or their broker groups. */
     static boolean isQueuePlacementSetting(Setting.Value<?, ?, ?> value) {
         return List.of(
-                        ConfigSchema.QUEUES.name(),
-                        ConfigSchema.BROKER_GROUP.name(),
-                        ConfigSchema.BROKER_GROUP_COUNT.name())
+                        ConfigSchema.QUEUE_COUNT_SETTING.name(),
+                        ConfigSchema.BROKER_GROUP_SETTING.name(),
+                        ConfigSchema.BROKER_GROUP_COUNT_SETTING.name())
                 .contains(value.setting().name());
     }
 
@@ -82,7 +82,7 @@ record TopicUpdate(
         SortedMap<String, TopicInfo> places = new TreeMap<>(oldState.byBrokerGroup());
         added.forEach(host -> places.put(host, spread.getLike()));
         new TopicChangePlanner(request, places)
-                .requests(0)
+                .requestsByBrokerGroup(0)
                 .forEach((host, alter) -> effects.put(
                         host,
                         added.contains(host)
@@ -111,7 +111,7 @@ record TopicUpdate(
             alter(buildAlterRequest(cluster.topic(desiredTopic.name())).toBuilder()
                     .clearQueueCount()
                     .build());
-            runner.run(
+            runner.runOnBrokerGroups(
                     List.of(),
                     fanOut -> TopicBrokerGroupSpreader.spread(
                             runner.admin(),

@@ -48,7 +48,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
      * The type of a timestamp setting, stored as epoch milliseconds. The text must include a time zone, so that a
      * configuration file means the same on every machine.
      */
-    static final ValueType<Long> TIME = scalar(
+    static final ValueType<Long> TIMESTAMP = scalar(
             ValueType::parseTime,
             millis -> TextNode.valueOf(Instant.ofEpochMilli(millis).toString()));
 
@@ -89,14 +89,14 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 formatter.andThen(node -> node.asText().equals(word) ? TextNode.valueOf(former) : node));
     }
 
-    static ValueType<Integer> count(int min, int max) {
+    static ValueType<Integer> integerInRange(int min, int max) {
         return scalar(
                 text -> (int) parseNumber(text, min, max, "a whole number from " + min + " to " + max),
                 value -> LongNode.valueOf(value));
     }
 
     /** Returns the type of a count that may also be written as "default", which is stored as 0. */
-    static ValueType<Integer> countOrDefault(int max) {
+    static ValueType<Integer> integerOrDefault(int max) {
         String expected = "a whole number from 1 to " + max + ", or " + DEFAULT_KEYWORD;
         return scalar(
                 text -> text.equalsIgnoreCase(DEFAULT_KEYWORD) ? 0 : (int) parseNumber(text, 0, max, expected),
@@ -120,7 +120,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
     /** Returns the type of a duration, stored in milliseconds. The word "default" is stored as 0. */
     static ValueType<Long> durationOrDefault(Duration min, Duration max) {
         return scalar(
-                text -> meansDefault(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT_KEYWORD),
+                text -> isDefaultKeywordOrZero(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT_KEYWORD),
                 millis -> TextNode.valueOf(millis == 0 ? DEFAULT_KEYWORD : Durations.format(millis)));
     }
 
@@ -134,7 +134,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                         throw new IllegalArgumentException(
                                 "the list has " + texts.size() + " durations, but the maximum is " + countMax);
                     }
-                    return texts.size() == 1 && meansDefault(texts.get(0))
+                    return texts.size() == 1 && isDefaultKeywordOrZero(texts.get(0))
                             ? List.of()
                             : texts.stream()
                                     .map(text -> parseDuration(text, Duration.ZERO, max, ""))
@@ -147,7 +147,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
     }
 
     /** Returns the type of a setting whose value is one of the map's keys, in any letter case. */
-    static <V> ValueType<V> choice(Map<String, V> byWord) {
+    static <V> ValueType<V> oneOf(Map<String, V> byWord) {
         Map<String, V> sorted = new TreeMap<>(byWord);
         return scalar(
                 text -> {
@@ -168,7 +168,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
      * Returns the type of a setting whose value is a protobuf enum constant. A configuration file omits the constant's
      * prefix, for example {@code refuse} for {@code WHEN_FULL_REFUSE}.
      */
-    static <E extends Enum<E>> ValueType<E> choice(Class<E> type, String prefix) {
+    static <E extends Enum<E>> ValueType<E> oneOf(Class<E> type, String prefix) {
         Map<String, E> byWord = new TreeMap<>();
         for (E value : type.getEnumConstants()) {
             if (value.name().startsWith(prefix) && !value.name().endsWith("UNSPECIFIED")) {
@@ -176,7 +176,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 byWord.put(word.toLowerCase(Locale.ROOT).replace('_', '-'), value);
             }
         }
-        return choice(byWord);
+        return oneOf(byWord);
     }
 
     /** Parses the arguments of {@code argosy acl grant} that follow the user, such as {@code publish topic:orders}. */
@@ -206,7 +206,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
         return value;
     }
 
-    private static boolean meansDefault(String text) {
+    private static boolean isDefaultKeywordOrZero(String text) {
         return text.equalsIgnoreCase(DEFAULT_KEYWORD)
                 || Durations.parse(text).filter(Duration::isZero).isPresent();
     }

@@ -21,6 +21,6 @@ public abstract class ClusterChangeCommand extends MultiBrokerGroupCommand {
 
     @Override
     protected final void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-        connection.show(Objects.requireNonNull(change).apply(admin, fanOut));
+        connection.printResult(Objects.requireNonNull(change).apply(admin, fanOut));
     }
 }

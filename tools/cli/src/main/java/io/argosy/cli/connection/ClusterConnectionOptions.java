@@ -106,7 +106,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         String required = "requires the cluster secret or a user. For the cluster secret, pass --secret-file or set"
                 + " ARGOSY_SECRET_FILE; use the file named by the servers' 'secretFile' setting. For a user,"
                 + " pass --user and --user-secret-file. A --profile can supply either";
-        if (defaults().selectsCluster()) {
+        if (defaults().hasClusterAddress()) {
             return CommandFailure.usage("this command " + required);
         }
         return CommandFailure.usage(RootCommandOptions.environmentOf(command())
@@ -138,7 +138,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     public String endpoints() {
         return Optional.ofNullable(endpoints)
-                .or(() -> fromRootOptions(RootCommandOptions::endpoints).filter(text -> !text.isBlank()))
+                .or(() -> rootCommandOptionValue(RootCommandOptions::endpoints).filter(text -> !text.isBlank()))
                 .or(() -> defaults().of("endpoints"))
                 .orElse(ENDPOINTS_DEFAULT);
     }
@@ -152,13 +152,13 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     private Optional<String> user() {
         return Optional.ofNullable(user)
-                .or(() -> fromRootOptions(RootCommandOptions::user))
+                .or(() -> rootCommandOptionValue(RootCommandOptions::user))
                 .or(() -> defaults().of("user"));
     }
 
     private Optional<Path> userSecretFile() {
         return Optional.ofNullable(userSecretFile)
-                .or(() -> fromRootOptions(RootCommandOptions::userSecretFile))
+                .or(() -> rootCommandOptionValue(RootCommandOptions::userSecretFile))
                 .or(() -> defaults().of("user-secret-file").map(Path::of));
     }
 
@@ -195,11 +195,11 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
             CommandFailure.throwUsageErrorIf(secret.isEmpty(), "the file with the user's secret is empty: " + file);
             return secret;
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read the user's secret in " + file + ": " + FileErrorText.of(e));
+            throw CommandFailure.usage("cannot read the user's secret in " + file + ": " + FileErrorText.describe(e));
         }
     }
 
-    private <T> Optional<T> fromRootOptions(Function<RootCommandOptions, Optional<T>> given) {
+    private <T> Optional<T> rootCommandOptionValue(Function<RootCommandOptions, Optional<T>> given) {
         return RootCommandOptions.of(command()).flatMap(given);
     }
 
@@ -223,13 +223,13 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     /** Returns the effective connection, login and TLS options, keyed by long name without leading dashes. */
-    public Map<String, String> clusterOptions() {
+    public Map<String, String> effectiveOptionsByName() {
         Map<String, String> options = new LinkedHashMap<>();
         options.put("endpoints", endpoints());
         secretFile().ifPresent(file -> options.put("secret-file", file.toString()));
         user().ifPresent(name -> options.put("user", name));
         userSecretFile().ifPresent(file -> options.put("user-secret-file", file.toString()));
-        options.putAll(tls.options());
+        options.putAll(tls.effectiveOptions());
         return options;
     }
 
@@ -277,11 +277,11 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         }
     }
 
-    public AdminClient admin() {
-        return admin(timeout());
+    public AdminClient openAdminClient() {
+        return openAdminClient(timeout());
     }
 
-    public AdminClient admin(Duration time) {
+    public AdminClient openAdminClient(Duration time) {
         if (!hasAdminCredentials()) {
             throw missingCredentialsFailure();
         }
@@ -289,7 +289,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     public <R extends QueryResult> R run(ClusterQuery.Admin<R> query, BrokerGroupFanOut fanOut) {
-        try (AdminClient admin = admin()) {
+        try (AdminClient admin = openAdminClient()) {
             return query.run(admin, fanOut);
         }
     }

@@ -20,20 +20,20 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
      * example, {@code --user} causes the profile's {@code secret-file} and {@code user-secret-file} to be ignored.
      * Otherwise the command would log in with the cluster secret or with another user's secret.
      */
-    private static final Map<String, List<String>> OVERRIDING_OPTIONS = Map.of(
+    private static final Map<String, List<String>> CLI_OVERRIDES_BY_PROFILE_OPTION = Map.of(
             "secret-file", List.of("user", "tls-certificate"),
             "user", List.of("tls-certificate"),
             "user-secret-file", List.of("user", "tls-certificate"),
             "tls-insecure", List.of("tls-ca"));
 
     private final CommandSpec command;
-    private final ConnectionOptionDefaults environment;
+    private final ConnectionOptionDefaults environmentDefaults;
     private final Optional<ConnectionProfile> profile;
 
     private ConnectionDefaults(
-            CommandSpec command, ConnectionOptionDefaults environment, Optional<ConnectionProfile> profile) {
+            CommandSpec command, ConnectionOptionDefaults environmentDefaults, Optional<ConnectionProfile> profile) {
         this.command = command;
-        this.environment = environment;
+        this.environmentDefaults = environmentDefaults;
         this.profile = profile;
     }
 
@@ -67,13 +67,13 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
 
     @Override
     public Optional<String> of(String option) {
-        return environment.of(option).or(() -> profileValue(option));
+        return environmentDefaults.of(option).or(() -> profileValue(option));
     }
 
     private Optional<String> profileValue(String option) {
-        boolean overridden = OVERRIDING_OPTIONS.getOrDefault(option, List.of()).stream()
+        boolean overridden = CLI_OVERRIDES_BY_PROFILE_OPTION.getOrDefault(option, List.of()).stream()
                 .anyMatch(other -> ConnectionOptionDefaults.commandLineValue(command, other)
-                        .or(() -> environment.of(other))
+                        .or(() -> environmentDefaults.of(other))
                         .isPresent());
         return overridden
                 ? Optional.empty()
@@ -81,7 +81,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
     }
 
     /** Returns whether an option, an environment variable or a profile gives the cluster's address. */
-    boolean selectsCluster() {
+    boolean hasClusterAddress() {
         return hasExplicitAddress(command) || of("endpoints").isPresent();
     }
 
@@ -97,8 +97,8 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
                 .isPresent()) {
             return "option";
         }
-        if (environment.of(option).isPresent()) {
-            return ConnectionOptionDefaults.variableName(option);
+        if (environmentDefaults.of(option).isPresent()) {
+            return ConnectionOptionDefaults.environmentVariableName(option);
         }
         return profileValue(option)
                 .flatMap(value -> profile())

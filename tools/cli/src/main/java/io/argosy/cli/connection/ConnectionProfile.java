@@ -85,7 +85,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
                     Optional.ofNullable(values.remove(CLUSTER_DIR_KEY)).map(Path::of);
             return new ConnectionProfile(name, values, clusterDirectory);
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read the profile " + file + ": " + FileErrorText.of(e));
+            throw CommandFailure.usage("cannot read the profile " + file + ": " + FileErrorText.describe(e));
         } catch (ConfigException e) {
             throw CommandFailure.usage(e.problems().get(0));
         } catch (IllegalArgumentException e) {

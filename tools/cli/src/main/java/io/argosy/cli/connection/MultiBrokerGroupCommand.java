@@ -17,7 +17,7 @@ public abstract class MultiBrokerGroupCommand extends ClusterClientCommand imple
     public final Integer call() {
         validateArgs();
         BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             run(admin, fanOut);
         }
         return fanOut.exitCode();

@@ -79,7 +79,7 @@ public final class ProfileStore {
                     .sorted()
                     .toList();
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot read the profiles in " + directory + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot read the profiles in " + directory + ": " + FileErrorText.describe(e));
         }
     }
 
@@ -227,7 +227,7 @@ public final class ProfileStore {
                     ? Optional.of(TextFileDecoder.read(file).strip()).filter(name -> !name.isEmpty())
                     : Optional.empty();
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read " + file + ": " + FileErrorText.of(e));
+            throw CommandFailure.usage("cannot read " + file + ": " + FileErrorText.describe(e));
         }
     }
 
@@ -246,11 +246,11 @@ public final class ProfileStore {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot delete " + file + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot delete " + file + ": " + FileErrorText.describe(e));
         }
     }
 
     private static CommandFailure writeFailure(Path where, IOException failure) {
-        return CommandFailure.failed("cannot write " + where + ": " + FileErrorText.of(failure));
+        return CommandFailure.failed("cannot write " + where + ": " + FileErrorText.describe(failure));
     }
 }

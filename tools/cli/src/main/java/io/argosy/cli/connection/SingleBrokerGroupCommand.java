@@ -14,7 +14,7 @@ public abstract class SingleBrokerGroupCommand extends ClusterClientCommand impl
     @Override
     public final void run() {
         validateArgs();
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             run(admin, selectGroup(admin, brokerGroup.fanOut(connection::printNote)));
         }
     }

@@ -116,21 +116,21 @@ public final class DlqCommand extends ParentCommand {
 
         private static final OutputFields<DisplayMessage> FIELDS = new OutputFields<DisplayMessage>()
                 .column("ID", DisplayMessage::id)
-                .column("WHEN", DisplayMessage::storedAt, ColumnLayout.PLAIN.dropOrder(2))
+                .column("WHEN", DisplayMessage::storedAt, ColumnLayout.PLAIN.withHideOrder(2))
                 .column(
                         "ATTEMPTS",
                         deadLetter -> deadLetter.property(DeadLetterProperties.ATTEMPTS),
-                        ColumnLayout.PLAIN.dropOrder(1))
+                        ColumnLayout.PLAIN.withHideOrder(1))
                 .column(
                         "REASON",
                         deadLetter -> deadLetter.property(DeadLetterProperties.REASON),
-                        ColumnLayout.PLAIN.dropOrder(4))
+                        ColumnLayout.PLAIN.withHideOrder(4))
                 .column(
                         "FROM",
                         deadLetter -> deadLetter.property(DeadLetterProperties.ORIGIN_TOPIC) + " "
                                 + deadLetter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
                                 + deadLetter.property(DeadLetterProperties.ORIGIN_OFFSET),
-                        ColumnLayout.PLAIN.dropOrder(3))
+                        ColumnLayout.PLAIN.withHideOrder(3))
                 .column("BODY", Show::formatBody, ColumnLayout.PLAIN.wrapped())
                 .column("FAILURE", DisplayMessage::failureText, ColumnLayout.SPARSE.wrapped())
                 .json(deadLetter -> deadLetter, DisplayMessage.FIELDS);

@@ -40,13 +40,13 @@ final class DlqReasonsCommand extends ClusterClientCommand implements Runnable {
                 - found.causes().stream()
                         .mapToLong(CountFailureReasons.CauseCount::count)
                         .sum();
-        connection.show(
+        connection.printResult(
                 found,
                 () -> "looked at " + found.readCount() + " of " + found.storedCount() + " dead letters of " + group
                         + (again == 0 ? "" : "; " + again + " failed again after a redrive, and are counted once")
                         + System.lineSeparator()
                         + (found.causes().isEmpty()
                                 ? ""
-                                : TerminalTable.of(CountFailureReasons.FIELDS, found.causes())));
+                                : TerminalTable.render(CountFailureReasons.FIELDS, found.causes())));
     }
 }

@@ -64,7 +64,7 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
                 .setOffset(offset)
                 .build();
         BuryMessageResponse moved = admin.request(brokerGroup, stub -> stub.buryMessage(request));
-        connection.show("DeadLetterMoved", resultJson(moved, brokerGroup.name()), () -> resultText(moved));
+        connection.printResult("DeadLetterMoved", resultJson(moved, brokerGroup.name()), () -> resultText(moved));
     }
 
     private ObjectNode resultJson(BuryMessageResponse moved, String where) {

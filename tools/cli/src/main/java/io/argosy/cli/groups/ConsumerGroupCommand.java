@@ -62,7 +62,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             DescribeGroup.Result group = new DescribeGroup(name).run(admin, fanOut);
-            connection.show(group, () -> formatGroup(group));
+            connection.printResult(group, () -> formatGroup(group));
         }
 
         private String formatGroup(DescribeGroup.Result group) {
@@ -77,13 +77,13 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     + newline
                     + String.join(newline, notes(group))
                     + newline
-                    + TerminalTable.of(DescribeGroup.OFFSET_FIELDS, group.queues());
+                    + TerminalTable.render(DescribeGroup.OFFSET_FIELDS, group.queues());
             return group.failingMessages().isEmpty()
                     ? text
                     : text + newline
                             + "messages that failed at least once (the first in each queue); in a FIFO topic, each blocks its"
                             + " message group:" + newline
-                            + TerminalTable.of(DescribeGroup.FAILING, group.failingMessages());
+                            + TerminalTable.render(DescribeGroup.FAILING_MESSAGE_FIELDS, group.failingMessages());
         }
 
         private Set<String> notes(DescribeGroup.Result group) {
@@ -101,7 +101,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                 response.getAbsentFiltersList().forEach(filter -> notes.add(offlineFilterNote(filter)));
             }
             group.memberConflicts().stream()
-                    .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
+                    .flatMap(conflict -> ConsumerConflictIssues.issueFor(name, conflict).stream())
                     .forEach(issue -> notes.add(
                             "!! " + ControlCharEscaper.escape(issue.description() + " " + issue.suggestedFix())));
             if (group.isBroadcasting()) {
@@ -111,11 +111,11 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     .filter(RetryBacklog::hasMessages)
                     .ifPresent(retries -> notes.add("pending retries of remoting consumers: " + retries.messages()
                             + ", due now: " + retries.dueCount()));
-            group.failures().forEach(failure -> notes.add(failureNote(failure.failure())));
+            group.failures().forEach(failure -> notes.add(formatPendingRetriesNote(failure.failure())));
             return notes;
         }
 
-        private static String failureNote(GroupFailure counted) {
+        private static String formatPendingRetriesNote(GroupFailure counted) {
             return "topic " + counted.getTopic() + ": messages waiting for a retry: " + counted.getMessages()
                     + (counted.getMore() ? " or more" : "") + ", last failure: "
                     + ControlCharEscaper.escape(counted.getFailure());

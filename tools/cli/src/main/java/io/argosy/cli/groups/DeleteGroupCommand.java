@@ -67,7 +67,7 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
         if (untilMillis != 0) {
             body.put("until", DeletedResource.toInstant(untilMillis).toString());
         }
-        connection.showText(
+        connection.printOneLineResult(
                 "ConsumerGroupDeleted",
                 body,
                 "deleted consumer group " + name + DeletedResource.Kind.GROUP.restoreHint(name, untilMillis));

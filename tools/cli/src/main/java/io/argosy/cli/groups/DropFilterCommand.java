@@ -56,7 +56,7 @@ final class DropFilterCommand extends MultiBrokerGroupCommand {
                 .setExpression(filter)
                 .build();
         var done = fanOut.sendChange(admin, fanOut.groups(admin), stub -> stub.dropFilter(request));
-        connection.showText(
+        connection.printOneLineResult(
                 "FilterDropped",
                 JsonDocuments.newObject()
                         .put("name", name)

@@ -76,7 +76,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
     @Override
     public Integer call() {
         CommandFailure.throwUsageErrorIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             var described = runQuery(admin, new DescribeGroup(name)).mergedResponse();
             List<Group> groups = admin.groups();
             LagSample first = sampleLag(admin, groups);
@@ -116,13 +116,13 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
      * none if the user lacks permission to describe the cluster.
      */
     private static List<HealthIssue> leaderIssues(AdminClient admin, Group brokerGroup) {
-        return UnreadRetentionIssues.of(
+        return UnreadRetentionIssues.findIssues(
                 admin.describeIfPermitted(brokerGroup).stream().toList());
     }
 
     private LagSample sampleLag(AdminClient admin, List<Group> groups) {
         List<GroupStatsSample> rows = new ArrayList<>();
-        admin.inParallel(
+        admin.requestInParallel(
                         groups,
                         brokerGroup -> admin.forGroup(brokerGroup)
                                 .group(name)
@@ -148,7 +148,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
         lateAt.ifPresent(at -> body.put("lateAt", at.toString()));
         var list = body.putArray("reasons");
         reasons.forEach(reason -> list.add(reason.json()));
-        connection.show("ConsumerGroupExplanation", body, () -> {
+        connection.printResult("ConsumerGroupExplanation", body, () -> {
             StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
             for (HealthIssue reason : reasons) {
                 lines.add((reason.kind().severity() == Severity.WRONG ? "!! " : "")

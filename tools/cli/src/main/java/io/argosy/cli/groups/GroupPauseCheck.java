@@ -34,9 +34,9 @@ public final class GroupPauseCheck {
             return Optional.empty();
         }
         var request = DescribeGroupRequest.newBuilder().setName(name).build();
-        try (AdminClient admin = connection.admin(TIMEOUT)) {
+        try (AdminClient admin = connection.openAdminClient(TIMEOUT)) {
             return admin
-                    .inParallel(
+                    .requestInParallel(
                             admin.groups(),
                             brokerGroup -> CommandFailure.emptyIfNotFound(
                                     () -> admin.requestOnce(brokerGroup, stub -> stub.describeGroup(request))

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 /** {@code argosy group create}, {@code alter}, {@code pause} and {@code resume}. */
 final class GroupSettingsCommands {
 
-    private static final Map<String, IfAllFail> IF_ALL_FAIL = Map.of(
+    private static final Map<String, IfAllFail> ALL_DELIVERIES_FAIL_POLICIES = Map.of(
             "wait",
             IfAllFail.IF_ALL_FAIL_WAIT,
             "continue",
@@ -127,10 +127,10 @@ final class GroupSettingsCommands {
             }
             if (allDeliveriesFailPolicy != null) {
                 CommandFailure.throwUsageErrorIf(
-                        !IF_ALL_FAIL.containsKey(allDeliveriesFailPolicy),
+                        !ALL_DELIVERIES_FAIL_POLICIES.containsKey(allDeliveriesFailPolicy),
                         "invalid --if-all-fail '" + allDeliveriesFailPolicy + "': use wait, continue or default");
-                request.setIfAllFail(
-                        IF_ALL_FAIL.getOrDefault(allDeliveriesFailPolicy, IfAllFail.IF_ALL_FAIL_UNSPECIFIED));
+                request.setIfAllFail(ALL_DELIVERIES_FAIL_POLICIES.getOrDefault(
+                        allDeliveriesFailPolicy, IfAllFail.IF_ALL_FAIL_UNSPECIFIED));
             }
             if (ackTimeout != null) {
                 request.setAckTimeoutMillis(ackTimeoutMillis(ackTimeout));

@@ -61,7 +61,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
             return switch (this) {
                 case lag ->
                     Comparator.<ListedGroup>comparingLong(group ->
-                                    group.figures().map(GroupFigures::getLag).orElse(0L))
+                                    group.statistics().map(GroupFigures::getLag).orElse(0L))
                             .reversed()
                             .thenComparing(byName);
                 case name -> byName;
@@ -109,7 +109,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
         CommandFailure.throwUsageErrorIf(
                 listDeleted && (watch || order != null || lagThreshold != null),
                 "--deleted cannot be combined with --watch, --sort or --lag-threshold");
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             if (watch) {
                 Optional<TerminalScreen> screen = connection.screen();
                 return new WatchLoop(connection).watch(() -> fetchAndPreparePrint(admin, screen));
@@ -140,7 +140,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
         List<String> lines = new ArrayList<>();
         lines.add(
                 0,
-                TerminalTable.of(
+                TerminalTable.render(
                         ListGroups.FIELDS, withoutInternalGroups(fetchRows(admin, brokerGroup.fanOut(lines::add)))));
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
     }
@@ -162,7 +162,8 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
     }
 
     private Optional<Rate> rate(GroupStatsSample earlier, GroupStatsSample now) {
-        double seconds = (now.group().atMillis() - earlier.group().atMillis()) / 1e3;
+        double seconds =
+                (now.group().statisticsComputedAtMillis() - earlier.group().statisticsComputedAtMillis()) / 1e3;
         GroupMeasurements measurements = GroupMeasurements.fromSamples(
                 now.name(), AggregatedGroupStats.of(List.of(earlier)), AggregatedGroupStats.of(List.of(now)), seconds);
         Optional<Duration> lateIn = Optional.ofNullable(lagThreshold)

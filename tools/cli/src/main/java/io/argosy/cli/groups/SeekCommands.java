@@ -41,7 +41,7 @@ final class SeekCommands {
             SeekGroupRequest.Builder request = SeekGroupRequest.newBuilder();
             if (time != null) {
                 String wanted = time;
-                Instant at = TimeArgumentParser.of(wanted)
+                Instant at = TimeArgumentParser.tryParse(wanted)
                         .orElseThrow(() -> CommandFailure.usage(
                                 "invalid --to-time " + wanted + ": use a time such as " + TimeArgumentParser.EXAMPLES));
                 CommandFailure.throwUsageErrorIf(

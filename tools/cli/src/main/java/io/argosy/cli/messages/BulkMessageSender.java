@@ -62,7 +62,7 @@ final class BulkMessageSender {
 
     private volatile long sentCount;
     /** The number of the last input line that was processed. */
-    private volatile long lastLine;
+    private volatile long lastProcessedLineNumber;
 
     private volatile boolean stopped;
     /** Why sending stopped before the end of the input, or empty if it did not. */
@@ -71,7 +71,7 @@ final class BulkMessageSender {
     /** @param hasLineNumbers whether the messages come from a file, so that reports include line numbers */
     BulkMessageSender(boolean hasLineNumbers, long linesSkipped) {
         this.hasLineNumbers = hasLineNumbers;
-        this.lastLine = linesSkipped;
+        this.lastProcessedLineNumber = linesSkipped;
     }
 
     /**
@@ -92,14 +92,14 @@ final class BulkMessageSender {
                 pace.accept(sentCount);
                 long ordinal = sentCount + 1;
                 sentCount = ordinal;
-                lastLine = line.lastLineNumber();
+                lastProcessedLineNumber = line.lastLineNumber();
                 CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
                 var unused = outcome.whenComplete((receipt, failure) -> {
                     if (failure == null) {
                         acknowledgedCount.increment();
                         progress.add(1);
                     } else {
-                        failed(new FailedSend(ordinal, line.number(), cause(failure)));
+                        recordFailure(new FailedSend(ordinal, line.number(), cause(failure)));
                     }
                 });
                 if (outcome.isCompletedExceptionally() && isOutage(outcome)) {
@@ -133,8 +133,8 @@ final class BulkMessageSender {
      */
     static Message buildMessage(Function<byte[], Message> messages, Line line) {
         if (line.isTooLong()) {
-            throw CommandFailure.usage("the line has " + TextFormatting.number(line.sizeBytes())
-                    + " bytes, but the maximum message size is " + TextFormatting.number(line.bytes().length));
+            throw CommandFailure.usage("the line has " + TextFormatting.formatNumber(line.sizeBytes())
+                    + " bytes, but the maximum message size is " + TextFormatting.formatNumber(line.bytes().length));
         }
         return messages.apply(line.bytes());
     }
@@ -143,7 +143,7 @@ final class BulkMessageSender {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    private void failed(FailedSend failure) {
+    private void recordFailure(FailedSend failure) {
         failedCount.increment();
         failedLines.add(failure.line());
         firstFailure.accumulateAndGet(
@@ -174,16 +174,17 @@ final class BulkMessageSender {
     }
 
     /** Describes the unsent messages and how to resend them. Empty if all messages were sent. */
-    Optional<String> problem() {
+    Optional<String> describeUnsentMessages() {
         FailedSend first = firstFailure.get();
         if (first == null && stopReason.isEmpty()) {
             return Optional.empty();
         }
         StringBuilder text = new StringBuilder();
         if (first != null) {
-            text.append(TextFormatting.number(failedCount.sum()) + " of " + TextFormatting.count(sentCount, "message")
+            text.append(TextFormatting.formatNumber(failedCount.sum()) + " of "
+                    + TextFormatting.formatCount(sentCount, "message")
                     + " failed, the first"
-                    + (hasLineNumbers ? " at line " + TextFormatting.number(first.line()) : "") + ": "
+                    + (hasLineNumbers ? " at line " + TextFormatting.formatNumber(first.line()) : "") + ": "
                     + first.cause().getMessage());
         }
         if (stopReason.isEmpty()) {
@@ -238,18 +239,18 @@ final class BulkMessageSender {
 
     private String resumeHint() {
         long unknown = sentCount - acknowledgedCount() - failedCount.sum();
-        String done = TextFormatting.countWithVerb(acknowledgedCount(), "message") + " sent and acknowledged"
-                + (unknown > 0 ? ", the outcome of " + TextFormatting.number(unknown) + " is unknown" : "") + ".";
+        String done = TextFormatting.formatCountWithWasOrWere(acknowledgedCount(), "message") + " sent and acknowledged"
+                + (unknown > 0 ? ", the outcome of " + TextFormatting.formatNumber(unknown) + " is unknown" : "") + ".";
         if (!hasLineNumbers || unknown > 0) {
             return done;
         }
         FailedSend first = firstFailure.get();
         if (first == null) {
-            return done + " To resume: --skip-lines " + lastLine;
+            return done + " To resume: --skip-lines " + lastProcessedLineNumber;
         }
         long again = acknowledgedCount() - (first.ordinal() - 1);
         return done + " To resume: --skip-lines " + (first.line() - 1)
-                + (again > 0 ? ", which sends " + TextFormatting.number(again) + " of them again" : "");
+                + (again > 0 ? ", which sends " + TextFormatting.formatNumber(again) + " of them again" : "");
     }
 
     void printReport(ResultPrinter output, String topic, ProgressLine progress) {
@@ -261,14 +262,14 @@ final class BulkMessageSender {
                 .put("millis", progress.elapsed().toMillis())
                 .put("perSecond", Math.round(progress.ratePerSecond()));
         if (hasLineNumbers) {
-            body.put("lines", lastLine);
+            body.put("lines", lastProcessedLineNumber);
             FailedSend first = firstFailure.get();
             if (first != null) {
                 body.put("firstFailedLine", first.line());
                 toLineRanges(failedLines).forEach(body.putArray("failedLines")::add);
             }
         }
-        output.printOne(
+        output.printDocument(
                 "ProduceReport",
                 body,
                 () -> TextFormatting.format(

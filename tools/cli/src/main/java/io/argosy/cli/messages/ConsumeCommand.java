@@ -176,16 +176,16 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             throw MissingTopicErrors.explain(e, topic, connection.config());
         }
         if (quiet) {
-            connection.show(
+            connection.printResult(
                     "ConsumeReport",
                     JsonDocuments.newObject().put("topic", topic).put("messages", consumedCount),
-                    () -> TextFormatting.count(consumedCount, "message") + System.lineSeparator());
+                    () -> TextFormatting.formatCount(consumedCount, "message") + System.lineSeparator());
         }
         if (count == Long.MAX_VALUE || consumedCount >= count) {
             return pauseNotice.isPresent() && consumedCount < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
         connection.printNote(TextFormatting.format(
-                "argosy: received %,d of %s", consumedCount, TextFormatting.count(count, "message")));
+                "argosy: received %,d of %s", consumedCount, TextFormatting.formatCount(count, "message")));
         return CliExitCodes.PARTIAL;
     }
 
@@ -233,12 +233,12 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 while (printed < messages.size() && !stop.isRequested() && sink.test(messages.get(printed))) {
                     printed++;
                 }
-                int released = renewer.ackOrRelease(printed);
+                int released = renewer.ackPrintedAndReleaseRest(printed);
                 lastMessageNanos = System.nanoTime();
                 if (released > 0 && !stop.isRequested()) {
                     throw outputFailure(TextFormatting.format(
                             ": %s written and acknowledged, and the next %,d %s returned to consumer group %s",
-                            TextFormatting.countWithVerb(consumedCount, "message"),
+                            TextFormatting.formatCountWithWasOrWere(consumedCount, "message"),
                             released,
                             released == 1 ? "was" : "were",
                             name));
@@ -304,7 +304,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                             // no message is lost.
                             return;
                         }
-                        throw outputFailure(" after " + TextFormatting.count(consumedCount, "message"));
+                        throw outputFailure(" after " + TextFormatting.formatCount(consumedCount, "message"));
                     }
                 }
                 lastMessageNanos = System.nanoTime();
@@ -364,6 +364,6 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private CommandFailure outputFailure(String whatWasDone) {
         return new CommandFailure(
                 consumedCount == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
-                "the output cannot be written (" + connection.outputFailure() + ")" + whatWasDone);
+                "the output cannot be written (" + connection.stdoutFailureReason() + ")" + whatWasDone);
     }
 }

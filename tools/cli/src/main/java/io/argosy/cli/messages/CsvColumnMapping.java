@@ -110,7 +110,7 @@ final class CsvColumnMapping implements LineToMessageParser {
                 // A quoted header may contain line breaks.
                 CsvRowParser cells = new CsvRowParser().addLine(line.get().bytes());
                 Line row = cells.isInQuotes() ? CsvRowReader.readFullRow(lines, line.get(), cells) : line.get();
-                Optional<CsvColumnMapping> found = of(row, mapping);
+                Optional<CsvColumnMapping> found = fromHeaderRow(row, mapping);
                 if (found.isPresent()) {
                     return found.get();
                 }
@@ -130,7 +130,7 @@ final class CsvColumnMapping implements LineToMessageParser {
                 + ControlCharEscaper.escape(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
     }
 
-    private static Optional<CsvColumnMapping> of(Line row, Map<MessageField, String> mapping) {
+    private static Optional<CsvColumnMapping> fromHeaderRow(Line row, Map<MessageField, String> mapping) {
         for (char separator : CsvRowParser.SEPARATORS.toCharArray()) {
             CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST_OF_LINE_COLUMN).addLine(row.bytes());
             List<String> headers = cells.problem().isEmpty() ? headerNames(cells.values()) : List.of();

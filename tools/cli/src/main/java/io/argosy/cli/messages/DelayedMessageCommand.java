@@ -96,10 +96,11 @@ public final class DelayedMessageCommand extends ParentCommand {
             CountDelayedMessages.Result counts = new CountDelayedMessages(interval, count).run(admin, fanOut);
             List<CountDelayedMessages.IntervalCount> lines = new ArrayList<>(counts.intervals());
             lines.add(new CountDelayedMessages.IntervalCount("later", counts.countDueLater()));
-            connection.showText(
+            connection.printOneLineResult(
                     counts.kind(),
                     counts.json(),
-                    TerminalTable.of(CountDelayedMessages.INTERVAL_FIELDS, lines) + "total pending: " + counts.total());
+                    TerminalTable.render(CountDelayedMessages.INTERVAL_FIELDS, lines) + "total pending: "
+                            + counts.total());
         }
     }
 

@@ -40,7 +40,7 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
     public Integer call() {
         BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
         ExplainMessage.Result result = connection.run(new ExplainMessage(id, group), fanOut);
-        connection.show(result, () -> formatResult(result));
+        connection.printResult(result, () -> formatResult(result));
         if (result.history().getPartial()) {
             connection.printNote(
                     "argosy: the search did not cover the whole log, so steps may be missing. Use a longer --timeout");

@@ -85,7 +85,7 @@ final class InputLineReader implements AutoCloseable {
         try {
             return of(standardInput ? System.in : Files.newInputStream(file), name, lineBytesMax);
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read " + name + ": " + FileErrorText.of(e));
+            throw CommandFailure.usage("cannot read " + name + ": " + FileErrorText.describe(e));
         }
     }
 
@@ -154,13 +154,13 @@ final class InputLineReader implements AutoCloseable {
     /** Like {@link #next}, but also returns empty lines. */
     Optional<Line> nextIncludingEmpty() throws IOException {
         try {
-            Optional<Line> line = peekedLine.isPresent() ? peekedLine : read();
+            Optional<Line> line = peekedLine.isPresent() ? peekedLine : readLine();
             peekedLine = Optional.empty();
             return line;
         } catch (IOException e) {
             throw new IOException(
                     TextFormatting.format(
-                            "line %,d of %s cannot be read: %s", lineNumber + 1, name, FileErrorText.of(e)),
+                            "line %,d of %s cannot be read: %s", lineNumber + 1, name, FileErrorText.describe(e)),
                     e);
         }
     }
@@ -180,7 +180,7 @@ final class InputLineReader implements AutoCloseable {
     }
 
     /** Returns a warning if the line endings suggest that a CR inside a message was read as a line break. */
-    Optional<String> warning() {
+    Optional<String> lineEndingWarning() {
         return hasLineFeed && firstCarriageReturnLine > 0
                 ? Optional.of(TextFormatting.format(
                         "line %,d ends with a carriage return, but other lines end with a line feed. Both were read as"
@@ -197,14 +197,14 @@ final class InputLineReader implements AutoCloseable {
     void skip(long lines) throws IOException {
         peekedLine = peekedLine.filter(line -> line.number() > lines);
         while (lineNumber < lines) {
-            if (read().isEmpty()) {
+            if (readLine().isEmpty()) {
                 throw CommandFailure.usage(TextFormatting.format("%s has only %,d lines", name, lineNumber));
             }
         }
     }
 
-    private Optional<Line> read() throws IOException {
-        int next = peek();
+    private Optional<Line> readLine() throws IOException {
+        int next = peekByte();
         if (next == EOF) {
             return Optional.empty();
         }
@@ -219,7 +219,7 @@ final class InputLineReader implements AutoCloseable {
             kept.write(buffer, bufferStart, Math.min(remaining, end - bufferStart));
             size += end - bufferStart;
             bufferStart = end;
-            next = peek();
+            next = peekByte();
         }
         if (next != EOF) {
             bufferStart++;
@@ -230,7 +230,7 @@ final class InputLineReader implements AutoCloseable {
         return Optional.of(new Line(lineNumber, kept.toByteArray(), size));
     }
 
-    private int peek() throws IOException {
+    private int peekByte() throws IOException {
         while (true) {
             if (bufferStart == bufferEnd) {
                 bufferStart = 0;

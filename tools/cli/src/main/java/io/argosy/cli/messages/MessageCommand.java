@@ -71,7 +71,7 @@ public final class MessageCommand extends ParentCommand {
                 Result result = search(wanted);
                 Optional<DisplayMessage> message = result.messages().stream().min(COPY_PREFERENCE_ORDER);
                 if (message.isPresent()) {
-                    connection.show(
+                    connection.printResult(
                             "Message", DisplayMessage.FIELDS.json(message.get()), () -> formatMessage(message.get()));
                     return;
                 }
@@ -82,7 +82,7 @@ public final class MessageCommand extends ParentCommand {
 
         private Result search(String wanted) {
             var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 return new MessageFinder(admin, new BrokerGroupFanOut(connection::printNote))
                         .find(admin.groups(), request, 100);
             }
@@ -209,7 +209,7 @@ public final class MessageCommand extends ParentCommand {
 
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             FindMessages.Result search = connection.run(query, fanOut);
-            connection.output().printList(search.listing());
+            connection.output().printList(search.toListResult());
             if (search.unknownOutcomeCount() > 0) {
                 connection.printNote("argosy: the state of " + search.unknownOutcomeCount()
                         + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"

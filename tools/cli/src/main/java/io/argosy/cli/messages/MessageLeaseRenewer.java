@@ -63,7 +63,7 @@ final class MessageLeaseRenewer implements AutoCloseable {
      * @param printed the number of messages that were written
      * @return the number of messages returned to the consumer group
      */
-    synchronized int ackOrRelease(int printed) {
+    synchronized int ackPrintedAndReleaseRest(int printed) {
         List<ReceivedMessage> messages = leasedMessages;
         leasedMessages = List.of();
         List<ReceivedMessage> others = messages.subList(printed, messages.size());

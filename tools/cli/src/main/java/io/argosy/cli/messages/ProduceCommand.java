@@ -257,9 +257,10 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             }
             int code = send(lineFormat.openSource(lines, skipLines));
             if (lines.emptyLineCount() > 0) {
-                connection.printNote("argosy: skipped " + TextFormatting.count(lines.emptyLineCount(), "empty line"));
+                connection.printNote(
+                        "argosy: skipped " + TextFormatting.formatCount(lines.emptyLineCount(), "empty line"));
             }
-            lines.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
+            lines.lineEndingWarning().ifPresent(warning -> connection.printNote("argosy: " + warning));
             lineFormat.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
             if (linesWithExtraCells > 0) {
                 connection.printNote(TextFormatting.format(
@@ -284,7 +285,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     private int sendOne(String text) {
-        connection.show(new SendMessage(buildMessage(text.getBytes(UTF_8)), compression)
+        connection.printResult(new SendMessage(buildMessage(text.getBytes(UTF_8)), compression)
                 .send(connection.config(), connection::printNote));
         return CliExitCodes.OK;
     }
@@ -338,7 +339,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             throw SendMessage.toCliFailure(sends.firstFailure().get(), topic, connection.config());
         }
         sends.printReport(connection.output(), topic, progress);
-        sends.problem().ifPresent(problem -> connection.printNote("argosy: " + problem));
+        sends.describeUnsentMessages().ifPresent(problem -> connection.printNote("argosy: " + problem));
         return sends.exitCode();
     }
 
@@ -370,11 +371,11 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         } catch (IOException e) {
             throw new CommandFailure(
                     progress.count() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
-                    "sending stopped after " + TextFormatting.count(progress.count(), "message") + ": "
+                    "sending stopped after " + TextFormatting.formatCount(progress.count(), "message") + ": "
                             + e.getMessage());
         }
         long sent = progress.count();
-        connection.show(
+        connection.printResult(
                 "OneWayReport",
                 JsonDocuments.newObject()
                         .put("topic", topic)
@@ -385,8 +386,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         if (rejected == 0) {
             return CliExitCodes.OK;
         }
-        connection.printNote("argosy: skipped " + TextFormatting.count(rejected, "invalid line") + ". The first is "
-                + firstRejected);
+        connection.printNote("argosy: skipped " + TextFormatting.formatCount(rejected, "invalid line")
+                + ". The first is " + firstRejected);
         return sent == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
 

@@ -71,7 +71,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.applyTo(request);
         BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             List<Group> groups = admin.groups();
             List<DisplayMessage> last = new ArrayList<>();
             boolean complete = true;

@@ -19,7 +19,7 @@ final class GrafanaDashboardGenerator {
     private static final String RATE_WINDOW = "$__rate_interval";
 
     /** The metrics whose charts are always visible at the top. */
-    private static final List<String> TOP_METRICS = List.of(
+    private static final List<String> ALWAYS_VISIBLE_METRICS = List.of(
             "argosy_publish_total",
             "argosy_deliver_total",
             "argosy_call_latency_seconds",
@@ -56,7 +56,7 @@ final class GrafanaDashboardGenerator {
 
     private final List<Metric> metrics;
     private final String job;
-    private int nextId = 1;
+    private int nextPanelId = 1;
     private int gridY;
 
     /** @param job a regular expression for the Prometheus job name; must not contain quotes */
@@ -83,7 +83,7 @@ final class GrafanaDashboardGenerator {
                 .put("query", "prometheus");
         ArrayNode panels = dashboard.putArray("panels");
         addPanels(
-                TOP_METRICS.stream()
+                ALWAYS_VISIBLE_METRICS.stream()
                         .flatMap(name ->
                                 metrics.stream().filter(metric -> metric.name().equals(name)))
                         .toList(),
@@ -92,7 +92,7 @@ final class GrafanaDashboardGenerator {
                 metrics.stream().collect(Collectors.groupingBy(GrafanaDashboardGenerator::rowOf));
         PREFIXES_BY_ROW.keySet().forEach(title -> {
             ObjectNode row = panels.addObject()
-                    .put("id", nextId++)
+                    .put("id", nextPanelId++)
                     .put("type", "row")
                     .put("title", title)
                     .put("collapsed", true);
@@ -122,7 +122,7 @@ final class GrafanaDashboardGenerator {
                 continue;
             }
             ObjectNode panel = panels.addObject()
-                    .put("id", nextId++)
+                    .put("id", nextPanelId++)
                     .put("type", "timeseries")
                     .put("title", title(metric))
                     .put("description", metric.description());

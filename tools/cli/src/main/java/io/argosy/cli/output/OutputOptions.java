@@ -39,13 +39,13 @@ public class OutputOptions {
         return new ResultPrinter(format, out());
     }
 
-    public final void show(String kind, ObjectNode body, Supplier<String> text) {
-        output().printOne(kind, body, text);
+    public final void printResult(String kind, ObjectNode body, Supplier<String> text) {
+        output().printDocument(kind, body, text);
     }
 
     /** Prints a result whose human-readable form is one sentence. */
-    public final void showText(String kind, ObjectNode body, String sentence) {
-        show(kind, body, () -> sentence + System.lineSeparator());
+    public final void printOneLineResult(String kind, ObjectNode body, String sentence) {
+        printResult(kind, body, () -> sentence + System.lineSeparator());
     }
 
     public final boolean isTerminal() {
@@ -66,7 +66,7 @@ public class OutputOptions {
     }
 
     /** Returns why writing to standard output failed. */
-    public final String outputFailure() {
+    public final String stdoutFailureReason() {
         return out() instanceof StandardOutput standard ? standard.failure() : "closed";
     }
 
@@ -102,12 +102,12 @@ public class OutputOptions {
     }
 
     /** Prints the result of a change, and then its notes. */
-    public final void show(ChangeResult result) {
-        show(result, () -> result.renderText(TerminalTable.width()));
+    public final void printResult(ChangeResult result) {
+        printResult(result, () -> result.renderText(TerminalTable.width()));
         result.notes().forEach(this::printNote);
     }
 
-    public final void show(QueryResult report, Supplier<String> text) {
-        show(report.kind(), report.json(), text);
+    public final void printResult(QueryResult report, Supplier<String> text) {
+        printResult(report.kind(), report.json(), text);
     }
 }

@@ -21,7 +21,7 @@ import org.snakeyaml.engine.v2.common.FlowStyle;
  */
 public final class ResultPrinter {
 
-    private static final DumpSettings YAML = DumpSettings.builder()
+    private static final DumpSettings YAML_DUMP_SETTINGS = DumpSettings.builder()
             .setDefaultFlowStyle(FlowStyle.BLOCK)
             .setExplicitStart(true)
             .build();
@@ -38,7 +38,7 @@ public final class ResultPrinter {
         return format == OutputFormat.TABLE;
     }
 
-    public void printOne(String kind, ObjectNode body, Supplier<String> text) {
+    public void printDocument(String kind, ObjectNode body, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());
             case JSON -> out.println(prettyJson(JsonDocuments.document(kind, body)));
@@ -57,7 +57,7 @@ public final class ResultPrinter {
             out.println(JsonDocuments.document(kind, body));
             out.flush();
         } else {
-            printOne(kind, body, text);
+            printDocument(kind, body, text);
         }
     }
 
@@ -100,11 +100,11 @@ public final class ResultPrinter {
     }
 
     private static String toYaml(JsonNode node) {
-        return new Dump(YAML).dumpToString(JsonDocuments.MAPPER.convertValue(node, Object.class));
+        return new Dump(YAML_DUMP_SETTINGS).dumpToString(JsonDocuments.MAPPER.convertValue(node, Object.class));
     }
 
     public <T> void printList(ListResult<T> rows) {
-        printList(rows, () -> TerminalTable.of(rows.fields(), rows.items()));
+        printList(rows, () -> TerminalTable.render(rows.fields(), rows.items()));
     }
 
     public <T> void printList(ListResult<T> rows, Supplier<String> text) {

@@ -43,18 +43,18 @@ public final class StandardOutput extends PrintWriter {
     }
 
     public static StandardOutput out() {
-        return new StandardOutput(new FileOutputStream(FileDescriptor.out), kind(1));
+        return new StandardOutput(new FileOutputStream(FileDescriptor.out), destinationOf(1));
     }
 
     public static StandardOutput err() {
-        return new StandardOutput(new FileOutputStream(FileDescriptor.err), kind(2));
+        return new StandardOutput(new FileOutputStream(FileDescriptor.err), destinationOf(2));
     }
 
     /**
      * Returns whether a file descriptor is connected to a terminal, a pipe or a file. Terminals are reported by the
      * launcher script in a system property, because the JVM cannot test an individual descriptor.
      */
-    private static Destination kind(int descriptor) {
+    private static Destination destinationOf(int descriptor) {
         if (System.getProperty("argosy.terminals", "").indexOf('0' + descriptor) >= 0) {
             return Destination.TERMINAL;
         }
@@ -94,7 +94,7 @@ public final class StandardOutput extends PrintWriter {
                 out.write(bytes, from, count);
             } catch (IOException e) {
                 if (failure.isEmpty()) {
-                    failure = FileErrorText.of(e);
+                    failure = FileErrorText.describe(e);
                 }
                 throw e;
             }

@@ -11,12 +11,12 @@ public final class TerminalTable {
 
     private TerminalTable() {}
 
-    public static <T> String of(OutputFields<T> fields, List<T> items) {
-        return of(fields.headings(), fields.cells(items));
+    public static <T> String render(OutputFields<T> fields, List<T> items) {
+        return render(fields.headings(), fields.cells(items));
     }
 
-    static String of(List<Heading> headings, List<List<String>> rows) {
-        return TextTable.of(headings, rows, width());
+    static String render(List<Heading> headings, List<List<String>> rows) {
+        return TextTable.render(headings, rows, width());
     }
 
     static int width() {

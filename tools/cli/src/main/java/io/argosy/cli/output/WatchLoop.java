@@ -31,7 +31,7 @@ public final class WatchLoop {
             boolean seen = false;
             while (!options.isOutputBroken()) {
                 try {
-                    print(query.get());
+                    runWithPrintLock(query.get());
                     seen = true;
                 } catch (CommandFailure e) {
                     if (!seen) {
@@ -49,7 +49,7 @@ public final class WatchLoop {
         return CliExitCodes.OK;
     }
 
-    private void print(Runnable callback) {
+    private void runWithPrintLock(Runnable callback) {
         printLock.lock();
         try {
             callback.run();

@@ -56,7 +56,7 @@ public final class ProfileCommand extends ParentCommand {
     /** Saves the connection options that are in effect for the command. */
     private static void save(ClusterConnectionOptions connection, String name, Optional<Path> clusterDirectory) {
         connection.validateTls();
-        Map<String, String> options = new HashMap<>(connection.clusterOptions());
+        Map<String, String> options = new HashMap<>(connection.effectiveOptionsByName());
         CommandFailure.throwUsageErrorIf(
                 options.containsKey("user") != options.containsKey("user-secret-file"),
                 "--user and --user-secret-file must be used together");
@@ -131,12 +131,13 @@ public final class ProfileCommand extends ParentCommand {
                     Files.exists(file),
                     "profile '" + name + "' already exists: change it with 'argosy profile alter " + name + "'");
             save(connection, name, Optional.empty());
-            connection.show(
+            connection.printResult(
                     "ProfileCreated",
                     JsonDocuments.newObject().put("name", name).put("file", file.toString()),
-                    () -> TerminalTable.of(
+                    () -> TerminalTable.render(
                                     Show.FIELDS,
-                                    Show.rows(connection.clusterOptions(), connection.defaults()::valueSourceOf))
+                                    Show.rows(
+                                            connection.effectiveOptionsByName(), connection.defaults()::valueSourceOf))
                             + "saved in " + file + "; to select it: argosy profile use " + name
                             + System.lineSeparator());
         }
@@ -233,7 +234,7 @@ public final class ProfileCommand extends ParentCommand {
         @Override
         public void run() {
             profiles().setDefault(name);
-            outputOptions.showText(
+            outputOptions.printOneLineResult(
                     "ProfileChosen",
                     JsonDocuments.newObject().put("name", name),
                     name.equals(ProfileStore.NO_PROFILE)
@@ -264,7 +265,7 @@ public final class ProfileCommand extends ParentCommand {
         @Override
         public void run() {
             List<OptionRow> rows = name == null
-                    ? rows(connection.clusterOptions(), connection.defaults()::valueSourceOf)
+                    ? rows(connection.effectiveOptionsByName(), connection.defaults()::valueSourceOf)
                     : rows(environment(connection).requireProfiles().read(name).options(), option -> "profile " + name);
             connection.output().printList("ProfileOption", rows, FIELDS);
         }
@@ -289,7 +290,7 @@ public final class ProfileCommand extends ParentCommand {
         @Override
         public void run() {
             profiles().remove(name);
-            outputOptions.showText(
+            outputOptions.printOneLineResult(
                     "ProfileRemoved", JsonDocuments.newObject().put("name", name), "removed profile " + name);
         }
     }
@@ -320,7 +321,7 @@ public final class ProfileCommand extends ParentCommand {
                                     "cannot write the profile 'local' because --secret-file is missing; pass the file that"
                                             + " contains the cluster secret")),
                     directory);
-            connection.showText(
+            connection.printOneLineResult(
                     "ProfileStarted",
                     JsonDocuments.newObject().put("name", written.name()).put("current", written.isCurrent()),
                     written.name() + written.profileArgs());

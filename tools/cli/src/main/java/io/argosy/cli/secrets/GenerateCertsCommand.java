@@ -85,16 +85,16 @@ public final class GenerateCertsCommand extends ParentCommand {
                         "the CA certificate " + certificateFile(CA_NAME)
                                 + " does not exist: create the CA with 'argosy tls init', or pass its directory with --out");
                 CertificateAuthority created = CertificateAuthority.create(Instant.now(), CA_VALIDITY, RANDOM);
-                write(CA_NAME, created.key(), created.certificate());
+                writeKeyAndCertificate(CA_NAME, created.key(), created.certificate());
                 return created;
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("the certificate authority cannot be used: " + e.getMessage());
             } catch (IOException e) {
-                throw CommandFailure.failed("cannot read the certificate authority: " + FileErrorText.of(e));
+                throw CommandFailure.failed("cannot read the certificate authority: " + FileErrorText.describe(e));
             }
         }
 
-        ObjectNode json(String name) {
+        ObjectNode filePathsJson(String name) {
             return JsonDocuments.newObject()
                     .put("certificate", certificateFile(name).toAbsolutePath().toString())
                     .put("key", keyFile(name).toAbsolutePath().toString())
@@ -102,14 +102,14 @@ public final class GenerateCertsCommand extends ParentCommand {
         }
 
         /** Replaces a key and its certificate, each atomically, because servers may reload them at any time. */
-        void write(String name, PrivateKey key, X509Certificate certificate) {
+        void writeKeyAndCertificate(String name, PrivateKey key, X509Certificate certificate) {
             try {
                 Files.createDirectories(directory);
                 replaceFile(keyFile(name), PemCodec.of(key));
                 replaceFile(certificateFile(name), PemCodec.of(certificate));
             } catch (IOException | GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot write to " + directory + ": "
-                        + (e instanceof IOException io ? FileErrorText.of(io) : e.getMessage()));
+                        + (e instanceof IOException io ? FileErrorText.describe(io) : e.getMessage()));
             }
         }
 
@@ -172,13 +172,13 @@ public final class GenerateCertsCommand extends ParentCommand {
                 try {
                     CertificateAuthority.IssuedCertificate issued =
                             authority.issueForServer(names, Instant.now(), validity, CertificateDirectory.RANDOM);
-                    directory.write("server-" + host, issued.key(), issued.certificate());
+                    directory.writeKeyAndCertificate("server-" + host, issued.key(), issued.certificate());
                 } catch (GeneralSecurityException e) {
                     throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
                 }
-                created.add(directory.json("server-" + host).put("host", host));
+                created.add(directory.filePathsJson("server-" + host).put("host", host));
             });
-            outputOptions.output().printList("Certificate", created, () -> instructions(servers.keySet()));
+            outputOptions.output().printList("Certificate", created, () -> tlsSetupInstructions(servers.keySet()));
         }
 
         /** Returns the names of each server by its first name, which also names its files. */
@@ -199,7 +199,7 @@ public final class GenerateCertsCommand extends ParentCommand {
         }
 
         /** Returns settings that are the same on every host, and says in YAML comments where to copy the files. */
-        private String instructions(Set<String> servers) {
+        private String tlsSetupInstructions(Set<String> servers) {
             Path certificate = configDirectory.resolve("server.pem");
             Path key = configDirectory.resolve("server.key");
             Path authority = configDirectory.resolve(CA_NAME + ".pem");
@@ -249,13 +249,13 @@ public final class GenerateCertsCommand extends ParentCommand {
             try {
                 CertificateAuthority.IssuedCertificate created =
                         authority.issueForUser(user, Instant.now(), validity, CertificateDirectory.RANDOM);
-                directory.write("user-" + user, created.key(), created.certificate());
+                directory.writeKeyAndCertificate("user-" + user, created.key(), created.certificate());
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
             }
-            outputOptions.show(
+            outputOptions.printResult(
                     "Certificate",
-                    directory.json("user-" + user).put("user", user),
+                    directory.filePathsJson("user-" + user).put("user", user),
                     () -> TextFormatting.format(
                             "argosy: --tls-ca %s --tls-certificate %s --tls-key %s%n",
                             directory.certificateFile(CA_NAME),

@@ -37,9 +37,9 @@ public final class GenerateSecretCommand extends OfflineCommand implements Runna
             throw CommandFailure.usage(
                     file + " already exists and may hold the secret of a running cluster: choose another file");
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write " + file + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot write " + file + ": " + FileErrorText.describe(e));
         }
-        outputOptions.showText(
+        outputOptions.printOneLineResult(
                 "ClusterSecret",
                 JsonDocuments.newObject().put("file", file.toAbsolutePath().toString()),
                 "secretFile: " + file.toAbsolutePath());

@@ -179,7 +179,7 @@ public final class DevClusterCommand implements Runnable {
     /** Accepts every time that {@code restore.to} accepts, and also the CLI's short forms such as {@code 10m}. */
     static Instant parseRestoreTime(String text) {
         if (!RestoreTimeParser.isDateWithTime(text)) {
-            return TimeArgumentParser.of(text)
+            return TimeArgumentParser.tryParse(text)
                     .orElseThrow(() ->
                             CommandFailure.usage("invalid --restore-to '" + text + "'; examples: " + RESTORE_EXAMPLES));
         }
@@ -337,7 +337,7 @@ public final class DevClusterCommand implements Runnable {
             return Optional.of(
                     LocalClusterProfile.write(environment, "dev", cluster.endpoints(), cluster.secretFile(), where));
         } catch (IOException e) {
-            print("no profile was created: cannot write " + pidFile + ": " + FileErrorText.of(e));
+            print("no profile was created: cannot write " + pidFile + ": " + FileErrorText.describe(e));
         } catch (CommandFailure e) {
             print("no profile: " + e.getMessage());
         }

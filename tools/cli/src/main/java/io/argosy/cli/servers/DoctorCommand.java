@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
         footer = "argosy doctor --config broker.yaml")
 public final class DoctorCommand extends OfflineCommand implements Callable<Integer> {
 
-    private static final OutputFields<SystemCheckResult> CHECKS = new OutputFields<SystemCheckResult>()
+    private static final OutputFields<SystemCheckResult> CHECK_RESULT_FIELDS = new OutputFields<SystemCheckResult>()
             .columnAndJson("CHECK", "check", SystemCheckResult::checkName)
             .columnAndJson(
                     "RESULT", "result", finding -> finding.verdict().name().toLowerCase(Locale.ROOT))
@@ -65,8 +65,9 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
                 .runAllChecks(Optional.ofNullable(configFile));
         boolean healthy = findings.stream().noneMatch(SystemCheckResult::isProblem);
         ObjectNode body = JsonDocuments.newObject().put("healthy", healthy);
-        body.set("checks", CHECKS.toJsonArray(findings));
-        outputOptions.show("Doctor", body, () -> TerminalTable.of(CHECKS, findings) + suggestedFixes(findings));
+        body.set("checks", CHECK_RESULT_FIELDS.toJsonArray(findings));
+        outputOptions.printResult(
+                "Doctor", body, () -> TerminalTable.render(CHECK_RESULT_FIELDS, findings) + suggestedFixes(findings));
         return healthy ? CliExitCodes.OK : CliExitCodes.PARTIAL;
     }
 
@@ -86,7 +87,7 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
         }
         long problems = open.stream().filter(SystemCheckResult::isProblem).count();
         return text
-                + (problems == 0 ? "no problem" : TextFormatting.count(problems, "problem"))
+                + (problems == 0 ? "no problem" : TextFormatting.formatCount(problems, "problem"))
                 + System.lineSeparator();
     }
 }

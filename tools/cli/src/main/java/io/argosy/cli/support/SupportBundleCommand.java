@@ -54,20 +54,20 @@ public final class SupportBundleCommand extends ClusterClientCommand implements 
                 !toFile && connection.isTerminal(),
                 "--out - writes a ZIP file to standard output, which is a terminal: redirect it to a file. With"
                         + " 'kubectl exec' or 'docker exec', omit -t");
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             List<Group> groups = admin.groups();
             List<String> missing = toFile ? writeFile(admin, groups) : writeStandardOutput(admin, groups);
             missing.forEach(part -> connection.printNote("warning: missing from the bundle: " + part));
             if (toFile) {
                 ObjectNode body = JsonDocuments.newObject().put("file", outputFile.toString());
                 missing.forEach(body.putArray("missing")::add);
-                connection.showText("SupportBundle", body, "wrote " + outputFile);
+                connection.printOneLineResult("SupportBundle", body, "wrote " + outputFile);
             }
             return missing.isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         } catch (FileAlreadyExistsException e) {
             throw CommandFailure.usage(outputFile + " already exists; delete it or choose another name");
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write " + outputFile + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot write " + outputFile + ": " + FileErrorText.describe(e));
         }
     }
 

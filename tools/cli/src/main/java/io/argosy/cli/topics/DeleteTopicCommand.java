@@ -82,7 +82,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
             return;
         }
         List<GroupResult<DescribeTopicResponse>> descriptions =
-                describeAll(admin, fanOut, brokerGroup -> describe(admin, brokerGroup));
+                describeInAllBrokerGroups(admin, fanOut, brokerGroup -> describe(admin, brokerGroup));
         DeleteTopicRequest request = DeleteTopicRequest.newBuilder()
                 .setName(name)
                 .setForGood(permanently)
@@ -93,7 +93,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         List<GroupResult<DescribeTopicResponse>> deleted = descriptions.stream()
                 .filter(place -> done.contains(place.group()))
                 .toList();
-        DescribeTopicResponse before = merge(deleted);
+        DescribeTopicResponse before = mergeDescriptions(deleted);
         ObjectNode body = JsonDocuments.newObject()
                 .put("name", name)
                 .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(deleted))
@@ -107,7 +107,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         if (untilMillis != 0) {
             body.put("until", DeletedResource.toInstant(untilMillis).toString());
         }
-        connection.showText(
+        connection.printOneLineResult(
                 "TopicDeleted",
                 body,
                 "deleted topic " + name + " and its " + contentSummary(before)
@@ -132,17 +132,17 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         }
         long messages =
                 all.stream().mapToLong(deleted -> deleted.info().getMessages()).sum();
-        connection.showText(
+        connection.printOneLineResult(
                 "DeletedTopicGone",
                 JsonDocuments.newObject().put("name", name).put("messages", messages),
-                "permanently purged deleted topic " + name + ": " + TextFormatting.count(messages, "message"));
+                "permanently purged deleted topic " + name + ": " + TextFormatting.formatCount(messages, "message"));
     }
 
     /**
      * Returns the topic's description from each broker group that hosts it. Fails unless all broker groups respond,
      * because one that missed the deletion would keep its part of the topic.
      */
-    private static List<GroupResult<DescribeTopicResponse>> describeAll(
+    private static List<GroupResult<DescribeTopicResponse>> describeInAllBrokerGroups(
             AdminClient admin, BrokerGroupFanOut fanOut, Function<Group, DescribeTopicResponse> describe) {
         List<Group> groups = fanOut.groups(admin);
         List<GroupResult<DescribeTopicResponse>> descriptions = groups.size() == 1
@@ -152,7 +152,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         return descriptions;
     }
 
-    static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> descriptions) {
+    static DescribeTopicResponse mergeDescriptions(List<GroupResult<DescribeTopicResponse>> descriptions) {
         DescribeTopicResponse.Builder all = DescribeTopicResponse.newBuilder();
         Set<String> readers = new TreeSet<>();
         for (GroupResult<DescribeTopicResponse> place : descriptions) {
@@ -193,10 +193,10 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      * exist or a broker group is unavailable.
      */
     private String describeDataLoss() {
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
             return describeDataLoss(
-                    merge(describeAll(
+                    mergeDescriptions(describeInAllBrokerGroups(
                             admin,
                             fanOut,
                             brokerGroup -> admin.forGroup(brokerGroup).describeTopic(name, true))),
@@ -237,12 +237,12 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     /** Summarizes the topic's contents, such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contentSummary(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
-        parts.add(TextFormatting.count(BrokerGroupAdmin.messageCount(topic), "message"));
+        parts.add(TextFormatting.formatCount(BrokerGroupAdmin.messageCount(topic), "message"));
         if (topic.getWaitingMessages() > 0) {
-            parts.add(TextFormatting.count(topic.getWaitingMessages(), "delayed message"));
+            parts.add(TextFormatting.formatCount(topic.getWaitingMessages(), "delayed message"));
         }
         if (topic.getOpenTransactions() > 0) {
-            parts.add(TextFormatting.count(topic.getOpenTransactions(), "open transaction"));
+            parts.add(TextFormatting.formatCount(topic.getOpenTransactions(), "open transaction"));
         }
         if (topic.getMoreWaiting()) {
             parts.add("possibly more pending messages");

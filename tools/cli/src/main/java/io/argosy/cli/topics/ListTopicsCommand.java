@@ -44,8 +44,8 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
 
         private Comparator<Row> comparator() {
             return switch (this) {
-                case written -> descendingBy(row -> row.topic().figures().map(TopicFigures::getWritten));
-                case messages -> descendingBy(row -> row.topic().figures().map(TopicFigures::getMessages));
+                case written -> descendingBy(row -> row.topic().statistics().map(TopicFigures::getWritten));
+                case messages -> descendingBy(row -> row.topic().statistics().map(TopicFigures::getMessages));
                 case stored -> descendingBy(row -> row.usageAcrossBrokerGroups().storedBytes());
                 case unread -> descendingBy(row -> row.usageAcrossBrokerGroups().unreadBytes());
                 case name -> Comparator.comparing(row -> row.topic().name());
@@ -89,12 +89,14 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
         List<LogUsage> logs = LogUsage.of(topics.items());
         connection
                 .output()
-                .printList(topics, () -> TerminalTable.of(topics.fields(), topics.items()) + formatLogUsageTable(logs));
+                .printList(
+                        topics,
+                        () -> TerminalTable.render(topics.fields(), topics.items()) + formatLogUsageTable(logs));
         connection.printPermissionHintIfEmpty(topics.items());
     }
 
     /** Returns an empty line and the table of the logs, or nothing if no broker group has reported its log. */
     static String formatLogUsageTable(List<LogUsage> logs) {
-        return logs.isEmpty() ? "" : System.lineSeparator() + TerminalTable.of(LogUsage.FIELDS, logs);
+        return logs.isEmpty() ? "" : System.lineSeparator() + TerminalTable.render(LogUsage.FIELDS, logs);
     }
 }

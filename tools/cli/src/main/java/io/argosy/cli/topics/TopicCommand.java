@@ -116,14 +116,14 @@ public final class TopicCommand extends ParentCommand {
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             var found = new DescribeTopic(name).run(admin, fanOut);
-            connection.show(
+            connection.printResult(
                     found,
-                    () -> TerminalTable.of(ListTopics.FIELDS, found.topic().rows())
+                    () -> TerminalTable.render(ListTopics.FIELDS, found.topic().rows())
                             + System.lineSeparator()
-                            + TerminalTable.of(DescribeTopic.USAGE_FIELDS, found.usageRows())
-                            + ListTopicsCommand.formatLogUsageTable(found.logs())
+                            + TerminalTable.render(DescribeTopic.USAGE_FIELDS, found.usageRows())
+                            + ListTopicsCommand.formatLogUsageTable(found.logUsages())
                             + System.lineSeparator()
-                            + TerminalTable.of(DescribeTopic.QUEUES, found.queues()));
+                            + TerminalTable.render(DescribeTopic.QUEUE_FIELDS, found.queues()));
         }
     }
 }

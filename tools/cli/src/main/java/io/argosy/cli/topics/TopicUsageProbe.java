@@ -39,11 +39,11 @@ public final class TopicUsageProbe {
      * @param waits if false, a recent message counts as use
      * @param describe describes the topic, with its use and clients, in each broker group that hosts it
      */
-    public Optional<String> describeUse(
+    public Optional<String> describeUsageIfInUse(
             String name, boolean waits, Supplier<List<GroupResult<DescribeTopicResponse>>> describe) {
         for (boolean first = true; ; first = false) {
             Duration watched = Duration.ofNanos(nanoClock.getAsLong() - startNanos);
-            DescribeTopicResponse topic = DeleteTopicCommand.merge(describe.get());
+            DescribeTopicResponse topic = DeleteTopicCommand.mergeDescriptions(describe.get());
             Duration age = topic.hasNewestMessageAgeMillis()
                     ? Duration.ofMillis(topic.getNewestMessageAgeMillis())
                     : RECENT_SEND_WINDOW;

@@ -60,14 +60,14 @@ public final class AccessControlCommands {
         @Override
         public void run() {
             ClusterSettings settings;
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 AccessControlMode wanted = mode;
                 if (wanted == null) {
                     settings = editor.read();
                 } else {
                     if (wanted == AccessControlMode.ON) {
-                        editor.requireAllGroups();
+                        editor.requireAllBrokerGroupsAvailable();
                         if (!confirmed) {
                             requireNoMissingPermissions(
                                     admin, connection, AccessControlMode.of(editor.read()), "--yes");
@@ -79,7 +79,7 @@ public final class AccessControlCommands {
                 }
             }
             AccessControlMode now = AccessControlMode.of(settings);
-            connection.show(
+            connection.printResult(
                     "Access",
                     JsonDocuments.newObject().put("access", now.label()),
                     () -> now.label() + ": " + now.description + System.lineSeparator()
@@ -111,7 +111,7 @@ public final class AccessControlCommands {
                     "not all replicas reported which permissions their clients lack. Try again when all"
                             + " replicas respond, or add" + anyway);
         }
-        List<MissingRight> missing = counted.rights().stream()
+        List<MissingRight> missing = counted.permissions().stream()
                 .filter(right -> !AclCommand.hasUnknownAccessKey(right))
                 .toList();
         if (!missing.isEmpty()) {
@@ -120,13 +120,13 @@ public final class AccessControlCommands {
                     + " that 'argosy acl missing' lists, or add" + anyway);
         }
         CommandFailure.rejectIfPresent(
-                counted.incomplete(),
+                counted.truncated(),
                 "the list of missing permissions overflowed, so clients may lack permissions that it does"
                         + " not show. Reset the list with 'argosy acl missing --clear' and let all clients run for"
                         + " a while. Alternatively, add" + anyway);
         // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
         // keep an operator from enabling access control.
-        if (missing.size() < counted.rights().size()) {
+        if (missing.size() < counted.permissions().size()) {
             connection.printNote(
                     "warning: some clients use access keys that belong to no user. These clients are rejected"
                             + " from now on; 'argosy acl missing' lists their addresses");
@@ -154,10 +154,10 @@ public final class AccessControlCommands {
 
         @Override
         public void run() {
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 new ClusterSettingsEditor(admin, connection::printNote).moveOwnershipTo(admin.group(name), replace);
             }
-            connection.showText(
+            connection.printOneLineResult(
                     "SettingsHome",
                     JsonDocuments.newObject().put("home", name),
                     "broker group " + name + " now handles changes to users and permissions");
@@ -209,12 +209,12 @@ public final class AccessControlCommands {
         @Override
         public Integer call() {
             if (rotationOptions.endRotation) {
-                return end();
+                return finishSecretRotation();
             }
             ClusterSecret given = rotationOptions.nextSecretFile != null
-                    ? load(rotationOptions.nextSecretFile)
-                    : load(rotationOptions.oldSecretFile);
-            try (AdminClient admin = connection.admin()) {
+                    ? loadClusterSecret(rotationOptions.nextSecretFile)
+                    : loadClusterSecret(rotationOptions.oldSecretFile);
+            try (AdminClient admin = connection.openAdminClient()) {
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (editor.read().getLockedKeysCount() > 0) {
                     ClusterSecret now = admin.secret();
@@ -223,27 +223,27 @@ public final class AccessControlCommands {
                             rotationOptions.nextSecretFile != null ? now : given));
                 }
             }
-            connection.showText(
+            connection.printOneLineResult(
                     "ClusterSecret",
                     JsonDocuments.newObject().put("ready", true),
                     "ready: both cluster secrets can decrypt the users' secrets");
             return CliExitCodes.OK;
         }
 
-        private int end() {
-            try (AdminClient admin = connection.admin()) {
+        private int finishSecretRotation() {
+            try (AdminClient admin = connection.openAdminClient()) {
                 ClusterSecret both = admin.secret();
                 CommandFailure.throwUsageErrorIf(
                         both.secretCount() == 1,
                         "the --secret-file has only one secret. Add a line with --- and a line with the new"
                                 + " secret, copy the file to all servers, and run this command again");
-                requireSecretDeployed(admin, both.newest());
+                requireSecretDeployed(admin, both.withOnlyNewestSecret());
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (editor.read().getLockedKeysCount() > 0) {
                     editor.change(draft -> draft.reencryptFor(both));
                 }
             }
-            connection.showText(
+            connection.printOneLineResult(
                     "ClusterSecret",
                     JsonDocuments.newObject().put("ready", true).put("ended", true),
                     "ready: the older cluster secret can no longer decrypt the users' secrets. Now remove the"
@@ -294,11 +294,11 @@ public final class AccessControlCommands {
             }
         }
 
-        private static ClusterSecret load(@Nullable Path file) {
+        private static ClusterSecret loadClusterSecret(@Nullable Path file) {
             try {
                 return ClusterSecret.load(Objects.requireNonNull(file));
             } catch (IOException e) {
-                throw CommandFailure.usage("cannot read " + file + ": " + FileErrorText.of(e));
+                throw CommandFailure.usage("cannot read " + file + ": " + FileErrorText.describe(e));
             } catch (IllegalArgumentException e) {
                 throw CommandFailure.usage(String.valueOf(e.getMessage()));
             }

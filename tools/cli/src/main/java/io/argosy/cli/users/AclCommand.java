@@ -87,8 +87,8 @@ public final class AclCommand extends ParentCommand {
                     .build();
         }
 
-        private void print(ClusterConnectionOptions connection, boolean granted) {
-            connection.show(
+        private void printGrantOrRevocation(ClusterConnectionOptions connection, boolean granted) {
+            connection.printResult(
                     "Right",
                     FIELDS.json(grant()).put("granted", granted),
                     () -> user + (granted ? " may " : " may no longer ") + permission() + System.lineSeparator());
@@ -142,7 +142,7 @@ public final class AclCommand extends ParentCommand {
                         + ", so any user can change or delete resources that others need. Undo this with 'argosy acl"
                         + " revoke', and grant the permission to specific users instead");
             }
-            arguments.print(connection, true);
+            arguments.printGrantOrRevocation(connection, true);
         }
     }
 
@@ -166,7 +166,7 @@ public final class AclCommand extends ParentCommand {
                 }
                 draft.settings.removeGrants(at);
             });
-            arguments.print(connection, false);
+            arguments.printGrantOrRevocation(connection, false);
         }
     }
 
@@ -222,7 +222,7 @@ public final class AclCommand extends ParentCommand {
             ClusterSettings settings = ClusterSettingsEditor.read(connection);
             requireUser(settings, arguments.user);
             Optional<String> reason = AccessTable.ofPermissions(settings).explainGrant(arguments.user, permission);
-            connection.show(
+            connection.printResult(
                     "RightTest",
                     FIELDS.json(arguments.grant())
                             .put("allowed", reason.isPresent())
@@ -255,11 +255,11 @@ public final class AclCommand extends ParentCommand {
         public void run() {
             MissingPermissions counted;
             ClusterSettings settings;
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 counted = fetchMissingPermissions(admin, connection, clearList);
                 settings = new ClusterSettingsEditor(admin, connection::printNote).read();
             }
-            if (counted.incomplete) {
+            if (counted.truncated) {
                 connection.printNote("warning: the list is incomplete, because clients lacked more permissions than the"
                         + " replicas can track. Grant the listed permissions, then "
                         + (clearList ? "run this command again" : "reset the list with 'argosy acl missing --clear'"));
@@ -267,7 +267,7 @@ public final class AclCommand extends ParentCommand {
             if (clearList) {
                 connection.printNote("the list has been reset");
             }
-            List<MissingRight> missing = counted.rights;
+            List<MissingRight> missing = counted.permissions;
             if (connection.output().isTable()) {
                 connection.printNote("counted since "
                         + Instant.ofEpochMilli(counted.sinceMillis).truncatedTo(ChronoUnit.SECONDS));
@@ -281,7 +281,7 @@ public final class AclCommand extends ParentCommand {
                     .map(right -> FIELDS.json(right).put("otherNamespace", !own.isInUserNamespace(right)))
                     .toList();
             Supplier<String> text =
-                    () -> TerminalTable.of(FIELDS, missing) + formatBlock(commands) + asShellComments(crossing);
+                    () -> TerminalTable.render(FIELDS, missing) + formatBlock(commands) + asShellComments(crossing);
             connection.output().printList("MissingRight", items, text);
         }
 
@@ -307,16 +307,16 @@ public final class AclCommand extends ParentCommand {
                         "NOTE",
                         "problem",
                         MissingRight::getProblem,
-                        ColumnLayout.SPARSE.atPosition(5).dropOrder(2).wrapped())
+                        ColumnLayout.SPARSE.atPosition(5).withHideOrder(2).wrapped())
                 .columnAndJson(
                         "CLIENT",
                         "client",
                         MissingRight::getClient,
-                        ColumnLayout.PLAIN.atPosition(4).dropOrder(1).wrapped())
+                        ColumnLayout.PLAIN.atPosition(4).withHideOrder(1).wrapped())
                 .json("address", MissingRight::getAddress)
                 .columnAndJson("ACTION", "action", right -> action(right.getAction()))
                 .columnAndJson("RESOURCE", "resource", MissingRight::getResource)
-                .columnAndJson("TIMES", "times", MissingRight::getTimes, ColumnLayout.PLAIN.dropOrder(3))
+                .columnAndJson("TIMES", "times", MissingRight::getTimes, ColumnLayout.PLAIN.withHideOrder(3))
                 .json("last", right -> Instant.ofEpochMilli(right.getLastMillis()))
                 .json("command", ListMissing::grantCommandFor);
 
@@ -334,9 +334,10 @@ public final class AclCommand extends ParentCommand {
      *
      * @param allResponded whether all replicas responded
      * @param sinceMillis the time since which every responding replica has been recording missing permissions
-     * @param incomplete whether a replica saw more missing permissions than it can store
+     * @param truncated whether a replica saw more missing permissions than it can store
      */
-    record MissingPermissions(List<MissingRight> rights, boolean allResponded, long sinceMillis, boolean incomplete) {}
+    record MissingPermissions(
+            List<MissingRight> permissions, boolean allResponded, long sinceMillis, boolean truncated) {}
 
     /** Returns whether the client used an access key that belongs to no user. */
     static boolean hasUnknownAccessKey(MissingRight right) {

@@ -145,7 +145,7 @@ public final class AuditCommand extends ParentCommand {
                         "BROKER GROUP",
                         "brokerGroup",
                         EventRow::brokerGroup,
-                        ColumnLayout.PLAIN.atPosition(6).dropOrder(1))
+                        ColumnLayout.PLAIN.atPosition(6).withHideOrder(1))
                 .json("user", row -> row.caller().getUser())
                 .column(
                         "USER",
@@ -155,7 +155,7 @@ public final class AuditCommand extends ParentCommand {
                                         ? "-"
                                         : row.caller().getUser())
                 .json("clusterSecret", EventRow::usedClusterSecret)
-                .columnAndJson("FROM", "address", row -> row.caller().getAddress(), ColumnLayout.PLAIN.dropOrder(2))
+                .columnAndJson("FROM", "address", row -> row.caller().getAddress(), ColumnLayout.PLAIN.withHideOrder(2))
                 .json("changeKind", row -> label(row.event().getKind()))
                 .json("action", row -> row.event().getAction())
                 .json("resource", row -> row.event().getResource())
@@ -166,7 +166,7 @@ public final class AuditCommand extends ParentCommand {
                         "DETAILS",
                         "details",
                         row -> row.event().getDetails(),
-                        ColumnLayout.SPARSE.dropOrder(3).wrapped())
+                        ColumnLayout.SPARSE.withHideOrder(3).wrapped())
                 .json("outcome", row -> outcome(row.change))
                 .column(
                         "OUTCOME",
@@ -179,7 +179,7 @@ public final class AuditCommand extends ParentCommand {
             CommandFailure.throwUsageErrorIf(count < 1, "invalid -n " + count + ": the count must be at least 1");
             sinceMillis = since.isEmpty()
                     ? 0
-                    : TimeArgumentParser.of(since)
+                    : TimeArgumentParser.tryParse(since)
                             .orElseThrow(() -> CommandFailure.usage(
                                     "--since '" + since + "' is not a valid time; use " + TimeArgumentParser.EXAMPLES))
                             .toEpochMilli();

@@ -126,7 +126,7 @@ public final class ClusterSettingsEditor {
                     user.setSecrets(i, next.encrypt(secret, random));
                 }
             }
-            settings.clearLockedKeys().addAllLockedKeys(next.wrapKey(cluster.newest(), random));
+            settings.clearLockedKeys().addAllLockedKeys(next.wrapKey(cluster.withOnlyNewestSecret(), random));
         }
 
         private static boolean canDecrypt(ClusterSecret secret, ByteString key) {
@@ -160,14 +160,14 @@ public final class ClusterSettingsEditor {
 
     /** Reads the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings read(ClusterConnectionOptions connection) {
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             return new ClusterSettingsEditor(admin, connection::printNote).read();
         }
     }
 
     /** Changes the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings change(ClusterConnectionOptions connection, SettingsEdit edit) {
-        try (AdminClient admin = connection.admin()) {
+        try (AdminClient admin = connection.openAdminClient()) {
             return new ClusterSettingsEditor(admin, connection::printNote).change(edit);
         }
     }
@@ -178,7 +178,7 @@ public final class ClusterSettingsEditor {
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
-    public void requireAllGroups() {
+    public void requireAllBrokerGroupsAvailable() {
         readSettingsOfAllGroups();
         if (!groupFailures.isEmpty()) {
             throw groupFailures.get(0);
@@ -188,7 +188,7 @@ public final class ClusterSettingsEditor {
     private List<BrokerGroupCopy> readSettingsOfAllGroups() {
         groupFailures.clear();
         List<BrokerGroupCopy> copies = new ArrayList<>();
-        List<Supplier<DescribeSettingsResponse>> responses = admin.inParallel(groups, this::describe);
+        List<Supplier<DescribeSettingsResponse>> responses = admin.requestInParallel(groups, this::describe);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
             try {
@@ -273,7 +273,7 @@ public final class ClusterSettingsEditor {
                 return before;
             }
             CommandFailure.rejectIfPresent(ClusterSettingsValidator.validationError(next));
-            requireLimitsEnforced(before, next, copies);
+            requireBrokersSupportNewLimits(before, next, copies);
             SettingsStamp stamp = nextVersionStamp(table.map(SettingsTable::getStamp));
             try {
                 if (compareAndSet(
@@ -309,10 +309,10 @@ public final class ClusterSettingsEditor {
      * to enforce. The check must be in the CLI, because the broker group that commits the change does not know the
      * versions of the others.
      */
-    private static void requireLimitsEnforced(
+    private static void requireBrokersSupportNewLimits(
             ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> copies) {
         for (BrokerGroupCopy part : copies) {
-            if (!part.response.getEnforcesTenantLimits() && ClusterSettingsValidator.addsTenantLimits(before, next)) {
+            if (!part.response.getEnforcesTenantLimits() && ClusterSettingsValidator.addsPerUserLimits(before, next)) {
                 throw featureLevelFailure(
                         "--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
             }
@@ -394,7 +394,7 @@ public final class ClusterSettingsEditor {
                     .filter(group -> !group.name().equals(next.name()))
                     .toList();
             // Write in parallel, so that the timeouts of broker groups without a leader do not add up.
-            admin.inParallel(others, group -> writeAndReturnError(group, moved))
+            admin.requestInParallel(others, group -> writeAndReturnError(group, moved))
                     .forEach(response -> response.get().ifPresent(notePrinter));
         }
         awaitPropagation(stamp);

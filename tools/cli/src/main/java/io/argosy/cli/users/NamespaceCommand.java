@@ -78,7 +78,7 @@ public final class NamespaceCommand extends ParentCommand {
             if (confirmed) {
                 return;
             }
-            editor.requireAllGroups();
+            editor.requireAllBrokerGroupsAvailable();
             List<String> connected =
                     ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::printNote)).stream()
                             .filter(client -> client.getNamespace().equals(name) && renamed.test(client))
@@ -127,7 +127,7 @@ public final class NamespaceCommand extends ParentCommand {
         @Override
         public void run() {
             CommandFailure.throwUsageErrorIf(Namespaces.nameProblem(arguments.name));
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (!editor.read().getNamespacesList().contains(arguments.name)) {
                     arguments.requireNoClients(admin, connection, editor, client -> !usesQualifiedNames(client));
@@ -146,7 +146,7 @@ public final class NamespaceCommand extends ParentCommand {
                     }
                 });
             }
-            connection.showText(
+            connection.printOneLineResult(
                     "Namespace",
                     json(arguments.name, true),
                     "clients of namespace " + arguments.name + " have their own topics and consumer groups: "
@@ -173,7 +173,7 @@ public final class NamespaceCommand extends ParentCommand {
 
         @Override
         public void run() {
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 requireReservedSpaceFits(admin, connection, name, reserveBytes);
                 new ClusterSettingsEditor(admin, connection::printNote).change(draft -> {
                     CommandFailure.rejectIfPresent(
@@ -183,7 +183,7 @@ public final class NamespaceCommand extends ParentCommand {
                     setReservedSpace(draft.settings, name, reserveBytes);
                 });
             }
-            connection.showText(
+            connection.printOneLineResult(
                     "Namespace",
                     json(name, true).put("reserveBytes", reserveBytes),
                     reserveBytes == 0
@@ -268,7 +268,7 @@ public final class NamespaceCommand extends ParentCommand {
         public void run() {
             ClusterSettings settings;
             Map<String, Long> clients;
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 settings = new ClusterSettingsEditor(admin, connection::printNote).read();
                 clients = ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::printNote)).stream()
                         .map(ClientInfo::getNamespace)
@@ -304,7 +304,7 @@ public final class NamespaceCommand extends ParentCommand {
 
         @Override
         public void run() {
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (!editor.read().getNamespacesList().contains(arguments.name)) {
                     throw CommandFailure.rejected("nothing to delete: there is no isolated namespace named '"
@@ -318,7 +318,7 @@ public final class NamespaceCommand extends ParentCommand {
                     draft.settings.clearNamespaces().addAllNamespaces(left).removeNamespaceReserves(arguments.name);
                 });
             }
-            connection.showText(
+            connection.printOneLineResult(
                     "Namespace",
                     json(arguments.name, false),
                     "clients of namespace " + arguments.name + " share topics and consumer groups with all others");

@@ -84,7 +84,7 @@ public final class UserCommand extends ParentCommand {
         private @Nullable Path file;
 
         /** Returns the secret from the file without trailing whitespace, or a random secret if no file was given. */
-        String get(ClusterConnectionOptions connection) {
+        String readOrGenerateSecret(ClusterConnectionOptions connection) {
             if (file == null) {
                 byte[] random = new byte[SECRET_BYTES];
                 new SecureRandom().nextBytes(random);
@@ -96,7 +96,7 @@ public final class UserCommand extends ParentCommand {
                 weakSecretWarning(secret).ifPresent(connection::printNote);
                 return secret;
             } catch (IOException e) {
-                throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileErrorText.of(e));
+                throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileErrorText.describe(e));
             }
         }
 
@@ -166,7 +166,7 @@ public final class UserCommand extends ParentCommand {
             String name,
             SecretOption secretOption,
             BiConsumer<ClusterSettingsEditor.SettingsDraft, byte[]> edit) {
-        String secret = secretOption.get(connection);
+        String secret = secretOption.readOrGenerateSecret(connection);
         try {
             ClusterSettingsEditor.change(
                     connection, draft -> edit.accept(draft, secret.getBytes(StandardCharsets.UTF_8)));
@@ -185,7 +185,7 @@ public final class UserCommand extends ParentCommand {
             body.put("secret", secret);
         }
         String newline = System.lineSeparator();
-        connection.show(
+        connection.printResult(
                 "User",
                 body,
                 () -> "access key  " + name + newline
@@ -209,7 +209,7 @@ public final class UserCommand extends ParentCommand {
             ClusterSettings settings;
             Map<String, Set<String>> addresses = new HashMap<>();
             Map<String, Long> olderSecrets = new HashMap<>();
-            try (AdminClient admin = connection.admin()) {
+            try (AdminClient admin = connection.openAdminClient()) {
                 settings = new ClusterSettingsEditor(admin, connection::printNote).read();
                 // Tolerate unreachable broker groups here. They only make the counts of client addresses too low, and
                 // the list of users is still complete.
@@ -217,7 +217,7 @@ public final class UserCommand extends ParentCommand {
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
                                 .add(HostPortFormat.host(client.getAddress())));
-                admin.inParallel(admin.groups(), admin::describeRespondingReplicas).stream()
+                admin.requestInParallel(admin.groups(), admin::describeRespondingReplicas).stream()
                         .flatMap(result -> result.get().stream())
                         .flatMap(status -> status.getOlderSecretsList().stream())
                         .forEach(used -> olderSecrets.merge(used.getUser(), used.getAgeMillis(), Math::min));
@@ -254,8 +254,8 @@ public final class UserCommand extends ParentCommand {
                 .json("rights", Row::permissionCount)
                 .column("PERMISSIONS", row -> row.user.getSuperuser() ? "all" : row.permissionCount)
                 .json("oldSecretUsedMillisAgo", Row::oldSecretUsedMillis)
-                .column("SECRETS", Row::secretsText, ColumnLayout.PLAIN.dropOrder(1))
-                .column("QUOTAS", row -> QuotaOptions.formatQuotas(row.user), ColumnLayout.SPARSE.dropOrder(2))
+                .column("SECRETS", Row::secretsText, ColumnLayout.PLAIN.withHideOrder(1))
+                .column("QUOTAS", row -> QuotaOptions.formatQuotas(row.user), ColumnLayout.SPARSE.withHideOrder(2))
                 .columnAndJson("ADDRESSES", "addresses", Row::clientAddressCount)
                 .json(Row::user, LIMIT_FIELDS)
                 .column("STATE", row -> row.user.getDisabled() ? "disabled" : "", ColumnLayout.SPARSE);
@@ -349,7 +349,7 @@ public final class UserCommand extends ParentCommand {
 
         /** Parses a time and truncates it to seconds, the precision of certificate validity. */
         private static Instant parseTimeTruncatedToSeconds(String text) {
-            return (text.equals("now") ? Optional.of(Instant.now()) : TimeArgumentParser.of(text))
+            return (text.equals("now") ? Optional.of(Instant.now()) : TimeArgumentParser.tryParse(text))
                     .orElseThrow(() -> CommandFailure.usage("--certificates-since '" + text
                             + "' is not a valid time; use now, " + TimeArgumentParser.EXAMPLES))
                     .truncatedTo(ChronoUnit.SECONDS);
@@ -426,7 +426,7 @@ public final class UserCommand extends ParentCommand {
                         .filter(grant -> !grant.getUser().equals(name))
                         .forEach(draft.settings::addGrants);
             });
-            connection.showText(
+            connection.printOneLineResult(
                     "User",
                     JsonDocuments.newObject().put("name", name).put("deleted", true),
                     "user " + name + " is deleted");
@@ -438,7 +438,7 @@ public final class UserCommand extends ParentCommand {
                 connection,
                 draft -> change.accept(draft.settings.getUsersBuilder(requireUserIndex(draft.settings.build(), name))));
         User user = after.getUsers(requireUserIndex(after, name));
-        connection.show(
+        connection.printResult(
                 "User",
                 LIMIT_FIELDS.addTo(STATE_FIELDS.addTo(JsonDocuments.newObject().put("name", name), user), user),
                 () -> "user " + name + " is changed" + System.lineSeparator() + quotaHint(user, after.getAccess()));

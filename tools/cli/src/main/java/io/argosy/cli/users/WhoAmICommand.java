@@ -20,7 +20,7 @@ final class WhoAmICommand extends ClusterClientCommand implements Runnable {
                 connection.run(new DescribeCurrentUser(), new BrokerGroupFanOut(connection::printNote));
         ObjectNode body = found.json()
                 .set("rights", AclCommand.FIELDS.toJsonArray(found.caller().getGrantsList()));
-        connection.show(found.kind(), body, () -> formatCaller(found.caller()));
+        connection.printResult(found.kind(), body, () -> formatCaller(found.caller()));
     }
 
     private static String formatCaller(DescribeCallerResponse caller) {

@@ -108,7 +108,7 @@ class BackupVerifyCommandTest {
     }
 
     @Test
-    void generatedKeyIsPrivateIsNeverOverwrittenAndIsNeededToVerify() throws IOException {
+    void generatedKeyFileIsOwnerOnlyNeverOverwrittenAndRequiredForVerification() throws IOException {
         Path file = directory.resolve("backup.key");
         Run.of("backup keygen", file.toString()).assertSucceeded();
         sampleArchive("g1", ArchiveKeys.load(file)).append(3);
@@ -139,7 +139,7 @@ class BackupVerifyCommandTest {
     }
 
     private Run verify(String... options) {
-        return Run.withOptions(
+        return Run.runWithOptions(
                 Run.splitArgs("backup verify --from", storeDirectory().toString()), options);
     }
 }

@@ -78,7 +78,7 @@ class DevRestoreTest {
     }
 
     @Test
-    void backupIsDisabledAtItsLimitAndThenStaysDisabled() throws IOException {
+    void backupThatReachesTheSizeLimitStaysDisabled() throws IOException {
         try (DevCluster cluster = TestClusters.start(directory, DevPorts::alone);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = uncompressedProducer(client)) {

@@ -56,21 +56,21 @@ final class PromoteCommandTest {
     private final AtomicBoolean promoted = new AtomicBoolean();
 
     /** The result of the checks in each broker group. Without any, there is one broker of a version without checks. */
-    private final List<CheckResult> results = new ArrayList<>();
+    private final List<CheckResult> checkResults = new ArrayList<>();
 
     @Test
-    void olderBrokerVersionIsNotPromotedByADryRunOrWithAHandOverMark() throws IOException {
-        for (String option : List.of("--dry-run", "--expect-mark=" + handOverMark("g1"))) {
-            takeOver(PROPOSED_PROMOTION, option).assertFailed(CliExitCodes.REJECTED, "too old");
+    void dryRunAndExpectMarkOptionsAreRejectedForOlderBrokers() throws IOException {
+        for (String option : List.of("--dry-run", "--expect-mark=" + handOverPositionArgument("g1"))) {
+            runPromoteWithTakeOver(PROPOSED_PROMOTION, option).assertFailed(CliExitCodes.REJECTED, "too old");
         }
         assertThat(promoted).isFalse();
     }
 
     @Test
     void failedCheckInOneBrokerGroupPreventsAllPromotions() throws IOException {
-        results.addAll(List.of(CheckResult.CHECK_RESULT_PASSED, CheckResult.CHECK_RESULT_FAILED));
+        checkResults.addAll(List.of(CheckResult.CHECK_RESULT_PASSED, CheckResult.CHECK_RESULT_FAILED));
 
-        takeOver(PROPOSED_PROMOTION)
+        runPromoteWithTakeOver(PROPOSED_PROMOTION)
                 .assertFailed(
                         CliExitCodes.REJECTED, "broker group g2", "--accept-loss newer-users", "nothing was changed");
         assertThat(promoted).isFalse();
@@ -78,9 +78,9 @@ final class PromoteCommandTest {
 
     @Test
     void dryRunListsTheChecksAndPromotesNothing() throws IOException {
-        results.add(CheckResult.CHECK_RESULT_ACCEPTED);
+        checkResults.add(CheckResult.CHECK_RESULT_ACCEPTED);
 
-        Run run = takeOver(PROPOSED_PROMOTION, "--dry-run");
+        Run run = runPromoteWithTakeOver(PROPOSED_PROMOTION, "--dry-run");
 
         run.assertSucceeded();
         assertThat(run.json().at("/items/0/result").asText()).isEqualTo("accepted");
@@ -89,42 +89,48 @@ final class PromoteCommandTest {
     }
 
     @Test
-    void unknownAcceptLossValueAndForeignHandOverMarkAreUsageErrors() throws IOException {
-        for (String option : List.of("--accept-loss=all", "--expect-mark=", "--expect-mark=" + handOverMark("g2"))) {
-            assertThat(takeOver(PROPOSED_PROMOTION, option).exitCode())
+    void invalidValuesOfAcceptLossAndExpectMarkOptionsAreUsageErrors() throws IOException {
+        for (String option :
+                List.of("--accept-loss=all", "--expect-mark=", "--expect-mark=" + handOverPositionArgument("g2"))) {
+            assertThat(runPromoteWithTakeOver(PROPOSED_PROMOTION, option).exitCode())
                     .as(option)
                     .isEqualTo(CliExitCodes.USAGE);
         }
     }
 
-    private static String handOverMark(String group) {
+    private static String handOverPositionArgument(String group) {
         return group + ":" + new UUID(1, 1) + ":10";
     }
 
     @Test
-    void onlyTakeOverWithoutAHandOverMarkWarnsThatThePrimaryMayStillServeClients() throws IOException {
-        Promotion planned =
-                PROPOSED_PROMOTION.toBuilder().setMark(handOverMark("g1")).build();
+    void onlyUnplannedTakeOverWarnsThatThePrimaryMayStillServeClients() throws IOException {
+        Promotion planned = PROPOSED_PROMOTION.toBuilder()
+                .setMark(handOverPositionArgument("g1"))
+                .build();
         promoted.set(true);
 
-        takeOver(PROPOSED_PROMOTION).assertErrContains("they serve clients");
-        assertThat(takeOver(planned, "--expect-mark=" + handOverMark("g1")).err())
+        runPromoteWithTakeOver(PROPOSED_PROMOTION).assertErrContains("they serve clients");
+        assertThat(runPromoteWithTakeOver(planned, "--expect-mark=" + handOverPositionArgument("g1"))
+                        .err())
                 .contains("point the applications")
                 .doesNotContain("they serve clients");
     }
 
     @Test
-    void printsThePromotionThatTookEffect() throws IOException {
-        Run run =
-                takeOver(PROPOSED_PROMOTION.toBuilder().setId(2).setEndIndex(12).build());
+    void outputShowsTheWinningPromotionInsteadOfTheProposedPromotion() throws IOException {
+        Run run = runPromoteWithTakeOver(
+                PROPOSED_PROMOTION.toBuilder().setId(2).setEndIndex(12).build());
 
         run.assertSucceeded();
         assertThat(run.json().at("/items/0/lastIndex").asLong()).isEqualTo(12);
     }
 
     @Test
-    void takeOverFailsIfAConcurrentCommandPromotedInCopyMode() throws IOException {
-        takeOver(PROPOSED_PROMOTION.toBuilder().setId(2).setTakeOver(false).build())
+    void takeOverFailsIfTheStandbyWasConcurrentlyPromotedAsACopy() throws IOException {
+        runPromoteWithTakeOver(PROPOSED_PROMOTION.toBuilder()
+                        .setId(2)
+                        .setTakeOver(false)
+                        .build())
                 .assertFailed(CliExitCodes.REJECTED, "promoted with --copy", "argosy backup enable");
     }
 
@@ -132,20 +138,20 @@ final class PromoteCommandTest {
     void printsReplayProgressWhileWaiting() throws IOException {
         replayPercents.addAll(List.of(10, 10, 70));
 
-        Run run = takeOver(PROPOSED_PROMOTION);
+        Run run = runPromoteWithTakeOver(PROPOSED_PROMOTION);
 
         run.assertSucceeded();
         assertThat(run.err()).containsOnlyOnce("is replaying the backup: 10 %").contains("70 %");
     }
 
-    private Run takeOver(Promotion decided, String... options) throws IOException {
+    private Run runPromoteWithTakeOver(Promotion decided, String... options) throws IOException {
         Path secret = StandaloneNameServer.secretFile(Files.createTempDirectory(directory, "run"));
         List<String> words = new ArrayList<>(
                 List.of("backup", "promote", "--secret-file=" + secret, "--take-over", "--yes", "--output=json"));
         words.addAll(List.of(options));
         List<Server> servers = new ArrayList<>();
         try {
-            for (int group = 0; group < Math.max(1, results.size()); group++) {
+            for (int group = 0; group < Math.max(1, checkResults.size()); group++) {
                 servers.add(startFakeReplica(group, decided, secret));
                 words.add("--admin=127.0.0.1:" + servers.get(group).getPort());
             }
@@ -158,7 +164,8 @@ final class PromoteCommandTest {
     private Server startFakeReplica(int group, Promotion decided, Path secret) throws IOException {
         NettyServerBuilder builder =
                 PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).secureListener(builder);
+        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime)
+                .enableTlsAndAuthentication(builder);
         builder.addService(new AdminGrpc.AdminImplBase() {
             @Override
             public void describeReplica(
@@ -169,7 +176,7 @@ final class PromoteCommandTest {
                         .setReplicaId(1);
                 var restore = RestoreInfo.newBuilder()
                         .setState(RestoreState.RESTORE_STATE_FOLLOWING)
-                        .setChecksPromotion(!results.isEmpty())
+                        .setChecksPromotion(!checkResults.isEmpty())
                         .putAdminAddresses(1, "replaced by the address in --admin");
                 Optional.ofNullable(replayPercents.poll())
                         .ifPresent(percent -> restore.setState(RestoreState.RESTORE_STATE_REPLAYING)
@@ -190,7 +197,7 @@ final class PromoteCommandTest {
                         .addChecksBuilder()
                         .setName("users")
                         .setLoss("newer-users")
-                        .setResult(results.get(group));
+                        .setResult(checkResults.get(group));
                 caller.onNext(response.build());
                 caller.onCompleted();
             }

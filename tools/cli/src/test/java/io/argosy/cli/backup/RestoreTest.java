@@ -1,7 +1,7 @@
 package io.argosy.cli.backup;
 
 import static io.argosy.cli.TestClusters.simpleConsumer;
-import static io.argosy.cli.backup.Site.g1;
+import static io.argosy.cli.backup.Site.firstGroupReplica;
 import static io.argosy.cli.backup.StoredMessages.body;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.read;
@@ -53,7 +53,7 @@ class RestoreTest {
     private Path root;
 
     @Test
-    void restoreIsPointInTimeAndStaleClientsCannotAffectOtherMessages() throws Exception {
+    void pointInTimeRestoreRejectsStaleHandlesOfRunningClients() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             restoreWhileClientsKeepRunning(site);
         }
@@ -61,7 +61,7 @@ class RestoreTest {
 
     /** Creates the site's broker group, restores it to an earlier time, and checks its state and its clients. */
     static void restoreWhileClientsKeepRunning(Site site) throws Exception {
-        try (ArgosyClient client = site.create().client();
+        try (ArgosyClient client = site.createGroupsWithBackup().client();
                 Producer producer = transactionalProducer(site, client);
                 SimpleConsumer billing = simpleConsumer(client, "billing", "orders");
                 PullConsumer audit = client.pullConsumer("audit").build()) {
@@ -137,7 +137,7 @@ class RestoreTest {
             List<Instant> times = new ArrayList<>();
             List<Map<Position, String>> histories = new ArrayList<>();
             Map<Position, String> invoices;
-            try (ArgosyClient client = site.create().client();
+            try (ArgosyClient client = site.createGroupsWithBackup().client();
                     Producer producer = uncompressedProducer(client)) {
                 site.runOk("topic create orders --queues 4");
                 site.runOk("topic create invoices --queues 2");
@@ -187,7 +187,7 @@ class RestoreTest {
     @LongRun
     void twoBrokerGroupsAreRestoredToTheSamePointInTime() throws Exception {
         try (Site site = new Site(root, "site", 2)) {
-            site.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
+            site.createGroupsWithBackup().runOk("topic create orders --queues 2 --broker-group g1,g2");
             Map<Position, String> kept = new HashMap<>();
             Instant time;
             try (ArgosyClient client = site.client();
@@ -227,14 +227,14 @@ class RestoreTest {
     @LongRun
     void restoreStopsAndReportsAnInvalidTimeACorruptObjectOrMissingReplicas() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
-            Map<Position, String> orders = site.create().sendOrders("kept-", 20);
+            Map<Position, String> orders = site.createGroupsWithBackup().sendOrders("kept-", 20);
             Instant time = timeBetweenRequests();
             site.sendOrders("lost-", 1);
             site.awaitArchived();
             site.wipeAll();
 
-            site.restore(g1(1), Optional.of(time));
-            site.start(g1(2));
+            site.restore(firstGroupReplica(1), Optional.of(time));
+            site.start(firstGroupReplica(2));
             await().untilAsserted(() -> assertThat(
                             site.restoreStatuses().get(0).get("problem").asText())
                     .contains("replica 2", "runs without restore.from", "replica 3", "does not respond"));
@@ -244,7 +244,7 @@ class RestoreTest {
             site.restoreAll(Optional.of(time.minus(LONG_DURATION))).awaitRestores("failed");
             assertRejected(site.tryPromote("--copy"), "before its oldest checkpoint", "nearest later restorable time");
             site.stopAll();
-            assertThatThrownBy(() -> Broker.start(site.config(g1(1)), FatalErrorHandler.HALT))
+            assertThatThrownBy(() -> Broker.start(site.config(firstGroupReplica(1)), FatalErrorHandler.HALT))
                     .hasMessageContaining("unfinished restore");
 
             Path chunk = firstChunk(site);
@@ -257,11 +257,11 @@ class RestoreTest {
 
             Files.write(chunk, intact);
             site.awaitRestores("ready");
-            site.stop(g1(2));
-            site.stop(g1(3));
+            site.stop(firstGroupReplica(2));
+            site.stop(firstGroupReplica(3));
             assertRejected(site.tryPromote("--copy"), "needs 2 of 3 replicas");
 
-            site.restore(g1(3), Optional.of(time));
+            site.restore(firstGroupReplica(3), Optional.of(time));
             site.awaitRestores("ready");
             String promoted = site.promote("--copy").out();
             assertThat(site.promote("--copy").out()).as("a repeated promotion").isEqualTo(promoted);

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.cli.TestClusters;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
@@ -51,7 +51,7 @@ class RocketMqHandOverTest {
         Set<String> consumed = new HashSet<>();
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
+            primary.createGroupsWithBackup().runOk("topic create orders --queues 2 --broker-group g1,g2");
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
@@ -86,7 +86,7 @@ class RocketMqHandOverTest {
     void takeOverStopsTheProducersAndConsumersOfBothRunningBrokerGroups() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
+            primary.createGroupsWithBackup().runOk("topic create orders --queues 2 --broker-group g1,g2");
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
@@ -112,7 +112,7 @@ class RocketMqHandOverTest {
     void fencedBrokerGroupRejectsARemotingClientOnItsOpenConnection() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            primary.create().runOk("topic create orders --queues 1");
+            primary.createGroupsWithBackup().runOk("topic create orders --queues 1");
             try (RemotingSocket client = new RemotingSocket(
                     primary.config(primary.leader()).listen().client().toString())) {
                 awaitAccepted(client);
@@ -142,7 +142,7 @@ class RocketMqHandOverTest {
         });
     }
 
-    private static List<Received> sendPullAndCommit(RemotingSocket client) throws IOException {
+    private static List<ReceivedFrame> sendPullAndCommit(RemotingSocket client) throws IOException {
         Map<String, String> fields = Map.of(
                 "topic", "orders",
                 "queueId", "0",

@@ -62,7 +62,7 @@ class S3BackupTest {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = Site.withOneReplica(root, "site").useStore(encryptedStore(s3, URL))) {
             Map<Position, String> sent;
-            try (ArgosyClient client = site.create().client();
+            try (ArgosyClient client = site.createGroupsWithBackup().client();
                     Producer producer = uncompressedProducer(client)) {
                 sent = send(producer, "orders", "confidential-", 100);
             }
@@ -78,7 +78,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void restoreIsPointInTimeAndRejectsOldReceiptHandlesAndTickets() throws Exception {
+    void pointInTimeRestoreRejectsStaleHandlesOfRunningClients() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             RestoreTest.restoreWhileClientsKeepRunning(site);
@@ -95,7 +95,7 @@ class S3BackupTest {
             Instant beforeGap;
             Instant inGap;
             Instant afterGap;
-            try (ArgosyClient client = site.create().client();
+            try (ArgosyClient client = site.createGroupsWithBackup().client();
                     Producer producer = uncompressedProducer(client)) {
                 site.runOk("topic create orders --queues 4");
                 sentBeforeGap = sendDuringFailover(site, producer);
@@ -145,7 +145,7 @@ class S3BackupTest {
                 Site primary = new Site(root, "primary", 1).useStore(encryptedStore(s3, URL));
                 Site standby = new Site(root, "standby", 1).useStore(encryptedStore(s3, URL))) {
             Map<Position, String> expected = new HashMap<>();
-            try (ArgosyClient client = primary.create().client();
+            try (ArgosyClient client = primary.createGroupsWithBackup().client();
                     Producer producer = client.producer().build()) {
                 expected.putAll(send(producer, "orders", "before-standby-", 10));
                 standby.restoreAll(Optional.empty()).awaitRestores("following");
@@ -209,7 +209,7 @@ class S3BackupTest {
     void handOverPrintsItsProgressWhileTheStoreIsStalledAndCanBeRepeated() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
-            site.create();
+            site.createGroupsWithBackup();
             Run stalled;
             sendSignal(s3, "STOP");
             try {
@@ -228,7 +228,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void standbyOfAMissingBucketNamesTheBucketOnceAndShowsNoLag() throws Exception {
+    void standbyStatusReportsAMissingBucketOnceAndOmitsTheLag() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, "s3://absent/prod"))) {
             assertThat(site.restoreAll(Optional.empty()).awaitRestores("failed"))

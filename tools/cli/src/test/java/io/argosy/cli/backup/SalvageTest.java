@@ -1,7 +1,7 @@
 package io.argosy.cli.backup;
 
 import static io.argosy.cli.TestClusters.simpleConsumer;
-import static io.argosy.cli.backup.Site.g1;
+import static io.argosy.cli.backup.Site.firstGroupReplica;
 import static io.argosy.cli.backup.StoredMessages.body;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.send;
@@ -55,7 +55,7 @@ class SalvageTest {
     @Test
     void readersSkipLostOffsetsOnEveryReplicaAndInTheNextBackup() throws Exception {
         try (Site site = new Site(root, "site", 1);
-                ArgosyClient client = site.create().client()) {
+                ArgosyClient client = site.createGroupsWithBackup().client()) {
             Stream.of("orders", "payments").forEach(topic -> site.runOk("topic create", topic, "--queues", "1"));
             site.runOk("topic create steps --queues 1 --type fifo");
             try (Producer producer = client.producer()
@@ -87,7 +87,7 @@ class SalvageTest {
                 assertReadable(site, client, "retrying");
 
                 // An empty replica must get a snapshot, because it cannot apply the lost entries.
-                site.restore(g1(3), Optional.empty());
+                site.restore(firstGroupReplica(3), Optional.empty());
                 site.awaitReady();
                 awaitCheckpoint(site);
                 site.wipeAll();
@@ -116,7 +116,7 @@ class SalvageTest {
     @Test
     void salvageIntoASingleReplicaCopyKeepsAllMessagesOfOtherTopics() throws Exception {
         try (Site site = Site.withOneReplica(root, "site");
-                ArgosyClient client = site.create().client();
+                ArgosyClient client = site.createGroupsWithBackup().client();
                 Producer producer = uncompressedProducer(client)) {
             Stream.of("scratch", "orders").forEach(topic -> site.runOk("topic create", topic, "--queues", "1"));
             send(producer, "scratch", LOST_BODY, 1);
@@ -138,8 +138,8 @@ class SalvageTest {
         site.restoreAll(Optional.empty()).awaitRestores("failed");
         RestoreTest.assertRejected(site.tryPromote("--take-over"), "restore.salvage");
         site.stopAll();
-        site.enableSalvage().restore(g1(1), Optional.empty());
-        site.restore(g1(2), Optional.empty());
+        site.enableSalvage().restore(firstGroupReplica(1), Optional.empty());
+        site.restore(firstGroupReplica(2), Optional.empty());
         site.awaitRestores("following");
         RestoreTest.assertRejected(
                 site.tryPromote("--take-over"),
@@ -151,7 +151,7 @@ class SalvageTest {
 
     private static void awaitCheckpoint(Site site) throws IOException {
         long index = site.broker(site.leader()).node().status().commitIndex();
-        BackupConfig config = site.config(g1(1)).backup();
+        BackupConfig config = site.config(firstGroupReplica(1)).backup();
         try (ObjectStore store = ObjectStores.open(config.url().orElseThrow(), config.storeOptions())) {
             Archive archive = new Archive(store, ArchiveKeys.NONE, "g1");
             await().until(() -> archive.currentTimeline().orElseThrow().head().checkpoints().stream()
@@ -200,7 +200,7 @@ class SalvageTest {
         try (var socket =
                 new RemotingSocket(site.config(site.leader()).listen().client().toString())) {
             await().untilAsserted(() -> {
-                RemotingSocket.Received response = socket.call(PULL_CODE, pull, "");
+                RemotingSocket.ReceivedFrame response = socket.call(PULL_CODE, pull, "");
                 bodies.add(response.bodyText());
                 pull.put("queueOffset", response.fields().getOrDefault("nextBeginOffset", pull.get("queueOffset")));
                 assertThat(pull).as(response.toString()).containsEntry("queueOffset", "4");

@@ -46,7 +46,7 @@ final class Site implements AutoCloseable {
 
     record Id(String group, int replica) {}
 
-    static Id g1(int replica) {
+    static Id firstGroupReplica(int replica) {
         return new Id("g1", replica);
     }
 
@@ -56,7 +56,7 @@ final class Site implements AutoCloseable {
     private final Namesrv namesrv;
     private final Map<Id, BrokerConfig> configs = new LinkedHashMap<>();
     private final Map<Id, Broker> brokers = new LinkedHashMap<>();
-    private final Map<Id, RestoringBroker<Broker>> restoring = new LinkedHashMap<>();
+    private final Map<Id, RestoringBroker<Broker>> restoringBrokers = new LinkedHashMap<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private boolean salvageEnabled;
 
@@ -87,7 +87,7 @@ final class Site implements AutoCloseable {
 
     private BrokerConfig config(Id id, DevPorts own, Path directory) {
         HostPort ops = new HostPort("127.0.0.1", own.replicas().get(id.replica - 1) + 3);
-        return BrokerConfig.local(
+        return BrokerConfig.forEmbeddedBroker(
                         id.replica, own.addresses(), ops, directory, secretFile, List.of(namesrv.registrationAddress()))
                 .withGroup(id.group)
                 .withBackup(BackupConfig.toDirectory(backupDir, Duration.ofMillis(100), Duration.ofSeconds(2)))
@@ -123,7 +123,7 @@ final class Site implements AutoCloseable {
     }
 
     /** Creates new broker groups, enables their backup, and waits until it can be restored. */
-    Site create() {
+    Site createGroupsWithBackup() {
         replicaIds().forEach(this::start);
         replicaIds().stream()
                 .filter(id -> id.replica == 1)
@@ -143,7 +143,7 @@ final class Site implements AutoCloseable {
     /** Starts a replica with the restore keys; without a time, as a standby. */
     void restore(Id id, Optional<Instant> to) {
         var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty(), salvageEnabled);
-        restoring.put(id, RestoringBroker.start(config(id), restore, (code, cause) -> failures.add(cause)));
+        restoringBrokers.put(id, RestoringBroker.start(config(id), restore, (code, cause) -> failures.add(cause)));
     }
 
     Site restoreAll(Optional<Instant> to) {
@@ -153,7 +153,7 @@ final class Site implements AutoCloseable {
 
     Optional<Broker> runningBroker(Id id) {
         return Optional.ofNullable(brokers.get(id))
-                .or(() -> Optional.ofNullable(restoring.get(id)).flatMap(RestoringBroker::broker));
+                .or(() -> Optional.ofNullable(restoringBrokers.get(id)).flatMap(RestoringBroker::broker));
     }
 
     Broker broker(Id id) {
@@ -176,7 +176,7 @@ final class Site implements AutoCloseable {
     void stop(Id id) {
         runningBroker(id).ifPresent(Broker::kill);
         brokers.remove(id);
-        Optional.ofNullable(restoring.remove(id)).ifPresent(RestoringBroker::close);
+        Optional.ofNullable(restoringBrokers.remove(id)).ifPresent(RestoringBroker::close);
     }
 
     void stopAll() {
@@ -202,8 +202,8 @@ final class Site implements AutoCloseable {
 
     /** Waits until all started replicas run as brokers, and clients can use them. */
     void awaitReady() {
-        await().until(() ->
-                restoring.keySet().stream().allMatch(id -> runningBroker(id).isPresent()));
+        await().until(() -> restoringBrokers.keySet().stream()
+                .allMatch(id -> runningBroker(id).isPresent()));
         replicaIds().stream()
                 .filter(id -> runningBroker(id).isPresent())
                 .collect(Collectors.groupingBy(Id::group, Collectors.mapping(this::broker, Collectors.toList())))
@@ -251,7 +251,7 @@ final class Site implements AutoCloseable {
             restoreStatuses().forEach(rows::add);
             rows.removeIf(row -> row.get("state").asText().equals("unreachable"));
             assertThat(rows)
-                    .hasSize(restoring.size())
+                    .hasSize(restoringBrokers.size())
                     .allMatch(row -> row.get("state").asText().equals(state));
         });
         return rows;
@@ -261,7 +261,7 @@ final class Site implements AutoCloseable {
     String adminAddresses() {
         Map<String, String> first = new LinkedHashMap<>();
         replicaIds().stream()
-                .filter(id -> restoring.containsKey(id) || brokers.containsKey(id))
+                .filter(id -> restoringBrokers.containsKey(id) || brokers.containsKey(id))
                 .forEach(id ->
                         first.putIfAbsent(id.group, config(id).listen().admin().toString()));
         return String.join(",", first.values());
@@ -279,7 +279,7 @@ final class Site implements AutoCloseable {
     }
 
     Run run(String... args) {
-        return Run.withOptions(args, "--endpoints", endpoints(), "--secret-file", secretFile.toString());
+        return Run.runWithOptions(args, "--endpoints", endpoints(), "--secret-file", secretFile.toString());
     }
 
     Run runOk(String... args) {

@@ -1,7 +1,7 @@
 package io.argosy.cli.backup;
 
 import static io.argosy.cli.backup.RestoreTest.assertRejected;
-import static io.argosy.cli.backup.Site.g1;
+import static io.argosy.cli.backup.Site.firstGroupReplica;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
@@ -51,12 +51,12 @@ class StandbyTest {
     void handOverLosesNothingAndFencesThePrimary() throws Exception {
         try (Site primary = Site.withOneReplica(root, "primary");
                 Site standby = Site.withOneReplica(root, "standby");
-                ArgosyClient client = primary.create().client();
+                ArgosyClient client = primary.createGroupsWithBackup().client();
                 Producer producer = client.producer().build()) {
             standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Map<Position, String> acknowledged = send(producer, "orders", "kept-", 100);
 
-            String[] options = handOver(primary);
+            String[] options = handOverAndGetPromoteOptions(primary);
             assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("handed over to another cluster");
@@ -77,7 +77,7 @@ class StandbyTest {
     void handOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
+            primary.createGroupsWithBackup().runOk("topic create orders --queues 2 --broker-group g1,g2");
             standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             assertThat(httpGet(standby, "/metrics").body()).contains("argosy_standby_lag_seconds");
             assertThat(httpGet(standby, "/readyz")).satisfies(response -> {
@@ -97,7 +97,7 @@ class StandbyTest {
                         Background.THREADS);
                 await().until(() -> StoredMessages.brokerGroupCount(acknowledged) == 2);
 
-                standby.promote(handOver(primary));
+                standby.promote(handOverAndGetPromoteOptions(primary));
 
                 assertThatThrownBy(load::join).hasCauseInstanceOf(ArgosyException.class);
             }
@@ -107,12 +107,12 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void takeOverFencesTheRunningPrimaryAndAnotherStandbyFollowsTheNewTimeline() throws Exception {
+    void takeOverFencesTheOldPrimaryAndASecondStandbyFollowsTheNewPrimary() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site first = new Site(root, "first", 1);
                 Site second = new Site(root, "second", 1)) {
             Map<Position, String> expected;
-            try (ArgosyClient client = primary.create().client();
+            try (ArgosyClient client = primary.createGroupsWithBackup().client();
                     Producer producer = client.producer().build()) {
 
                 expected = send(producer, "orders", "kept-", 10);
@@ -144,10 +144,10 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void standbyReplaysAndBacksUpUnreadMessagesSavedFromRetention() throws Exception {
+    void unreadMessagesKeptPastRetentionReachTheStandbyAndItsBackup() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            primary.create().runOk("topic create invoices --queues 1");
+            primary.createGroupsWithBackup().runOk("topic create invoices --queues 1");
             standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Map<Position, String> unread;
             try (ArgosyClient client = primary.client();
@@ -182,34 +182,35 @@ class StandbyTest {
     void replicasThatMissThePromotionOrLoseTheirDisksJoinLater() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
-                ArgosyClient client = primary.create().client();
+                ArgosyClient client = primary.createGroupsWithBackup().client();
                 Producer producer = client.producer().build()) {
             standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
-            standby.wipe(g1(1));
-            standby.restore(g1(1), LATEST_RESTORE_POINT);
+            standby.wipe(firstGroupReplica(1));
+            standby.restore(firstGroupReplica(1), LATEST_RESTORE_POINT);
             Map<Position, String> expected = send(producer, "orders", "kept-", 10);
             primary.awaitArchived();
             standby.awaitRestores("following");
-            standby.stop(g1(3));
+            standby.stop(firstGroupReplica(3));
             standby.promote("--copy");
 
             // Replica 3 returns while the others are down, and follows the primary past the end of the copy.
             standby.stopAll();
             Instant promoted = StoredMessages.timeBetweenRequests();
             send(producer, "orders", "only-in-primary-", 10);
-            standby.restore(g1(3), LATEST_RESTORE_POINT);
+            standby.restore(firstGroupReplica(3), LATEST_RESTORE_POINT);
             awaitReplayedAfter(standby, promoted);
-            standby.restore(g1(1), LATEST_RESTORE_POINT);
-            standby.restore(g1(2), LATEST_RESTORE_POINT);
+            standby.restore(firstGroupReplica(1), LATEST_RESTORE_POINT);
+            standby.restore(firstGroupReplica(2), LATEST_RESTORE_POINT);
             standby.awaitReady();
             standby.runOk("raft transfer --to 3");
             assertThat(standby.read("orders")).isEqualTo(expected);
 
             // With the restore keys still in place, a new disk waits to be added like any other.
-            standby.wipe(g1(2));
-            standby.restore(g1(2), LATEST_RESTORE_POINT);
-            await().until(() -> standby.runningBroker(g1(2)).isPresent());
-            assertThat(standby.broker(g1(2)).node().status().lastIndex()).isZero();
+            standby.wipe(firstGroupReplica(2));
+            standby.restore(firstGroupReplica(2), LATEST_RESTORE_POINT);
+            await().until(() -> standby.runningBroker(firstGroupReplica(2)).isPresent());
+            assertThat(standby.broker(firstGroupReplica(2)).node().status().lastIndex())
+                    .isZero();
         }
     }
 
@@ -217,18 +218,18 @@ class StandbyTest {
     @LongRun
     void leftoverDataDirectoryIsReportedAndBlocksTheRestoreUntilRemoved() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
-            Map<Position, String> expected = site.create().sendOrders("kept-", 10);
+            Map<Position, String> expected = site.createGroupsWithBackup().sendOrders("kept-", 10);
             site.awaitArchived();
             site.stopAll();
-            site.wipe(g1(1));
-            site.wipe(g1(3));
+            site.wipe(firstGroupReplica(1));
+            site.wipe(firstGroupReplica(3));
 
             site.restoreAll(LATEST_RESTORE_POINT);
             await().untilAsserted(() -> assertThat(
                             site.restoreStatuses().at("/0/problem").asText())
                     .contains("replica 2", "move its data directory aside"));
-            site.wipe(g1(2));
-            site.restore(g1(2), LATEST_RESTORE_POINT);
+            site.wipe(firstGroupReplica(2));
+            site.restore(firstGroupReplica(2), LATEST_RESTORE_POINT);
             site.promote("--take-over");
 
             assertThat(site.read("orders")).isEqualTo(expected);
@@ -237,15 +238,15 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void copyModePromotionUsesTheLongestLogWhileTheObjectStoreIsUnreachable() throws Exception {
+    void standbyPromotedAsACopyUsesTheLongestReplicaLogIfTheObjectStoreIsDown() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
             Map<Position, String> expected;
-            try (ArgosyClient client = primary.create().client();
+            try (ArgosyClient client = primary.createGroupsWithBackup().client();
                     Producer producer = client.producer().build()) {
                 standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
-                standby.stop(g1(1));
-                standby.stop(g1(2));
+                standby.stop(firstGroupReplica(1));
+                standby.stop(firstGroupReplica(2));
                 expected = send(producer, "orders", "kept-", 10);
                 Instant sent = StoredMessages.timeBetweenRequests();
                 send(producer, "other", "later-", 1);
@@ -269,7 +270,7 @@ class StandbyTest {
     void standbyResumesAfterABackupGapButARestoreTimeInTheGapIsRejected() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
-                ArgosyClient client = primary.create().client();
+                ArgosyClient client = primary.createGroupsWithBackup().client();
                 Producer producer = uncompressedProducer(client)) {
             standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Path unmounted = Files.move(primary.backupDir(), root.resolve("unmounted"));
@@ -310,7 +311,7 @@ class StandbyTest {
     void clonedBrokerGroupIsDetectedAndNeverMixedIntoTheBackup() throws Exception {
         try (Site original = new Site(root, "original", 1);
                 Site clone = new Site(root, "clone", 1)) {
-            original.create().stopAll();
+            original.createGroupsWithBackup().stopAll();
             copy(root.resolve("original"), root.resolve("clone"));
             original.replicaIds().forEach(original::start);
             original.awaitReady();
@@ -329,7 +330,7 @@ class StandbyTest {
     }
 
     /** Hands over, and returns the printed options of the promotion. */
-    private static String[] handOver(Site primary) {
+    private static String[] handOverAndGetPromoteOptions(Site primary) {
         String printed = primary.runOk("backup hand-over --yes").out();
         return Pattern.compile("--take-over( --expect-mark \\S+)+")
                 .matcher(printed)
@@ -361,7 +362,8 @@ class StandbyTest {
     }
 
     private static HttpResponse<String> httpGet(Site site, String path) throws IOException, InterruptedException {
-        URI uri = URI.create("http://" + site.config(g1(1)).listen().ops() + path);
+        URI uri = URI.create(
+                "http://" + site.config(firstGroupReplica(1)).listen().ops() + path);
         return HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
     }

@@ -15,7 +15,7 @@ final class PastTimeTest {
     private static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
 
     private static Instant parseTime(String text) {
-        return TimeArgumentParser.of(text, NOW, ZONE).orElseThrow();
+        return TimeArgumentParser.tryParse(text, NOW, ZONE).orElseThrow();
     }
 
     @Test
@@ -57,7 +57,7 @@ final class PastTimeTest {
                 "2026-02-30",
                 "2026-01-31T25:00:00",
                 "99999999999999999999h")) {
-            assertThat(TimeArgumentParser.of(text, NOW, ZONE)).as(text).isEmpty();
+            assertThat(TimeArgumentParser.tryParse(text, NOW, ZONE)).as(text).isEmpty();
         }
     }
 }

@@ -330,7 +330,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void deadReplicaIsReportedInOneLineWithTheEffectOfAnotherFailure() {
+    void deadReplicaIsReportedInOneLineWithTheRemainingFaultTolerance() {
         DescribeReplicaResponse.Builder leader = leader().addPeers(PeerProgress.newBuilder()
                 .setReplicaId(3)
                 .setSilent(true)

@@ -73,7 +73,7 @@ final class DrainTest {
     }
 
     @Test
-    void drainWithOneOrTwoReplicasReportsTheOutage() {
+    void drainInAGroupOfOneOrTwoReplicasIsRejectedAsCausingAnOutage() {
         assertThatThrownBy(() -> DrainReplicaCommand.reasonNotToDrain(1, replicaStatuses(1)))
                 .hasMessageContaining("only this replica, so it is unavailable");
         assertThatThrownBy(() -> DrainReplicaCommand.reasonNotToDrain(2, replicaStatuses(2)))

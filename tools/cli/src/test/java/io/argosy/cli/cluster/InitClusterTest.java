@@ -107,7 +107,8 @@ final class InitClusterTest {
     }
 
     private Run init(String... options) {
-        return Run.withOptions(Run.splitArgs("cluster init --out", outputDir().toString()), options);
+        return Run.runWithOptions(
+                Run.splitArgs("cluster init --out", outputDir().toString()), options);
     }
 
     private BrokerConfig readBrokerConfig(String group, String self) {

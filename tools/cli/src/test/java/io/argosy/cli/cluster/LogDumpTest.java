@@ -121,7 +121,7 @@ final class LogDumpTest {
     }
 
     private Run dump(String... options) {
-        return Run.withOptions(Run.splitArgs("log dump", directory.toString()), options);
+        return Run.runWithOptions(Run.splitArgs("log dump", directory.toString()), options);
     }
 
     private List<JsonNode> dumpedItems() throws IOException {

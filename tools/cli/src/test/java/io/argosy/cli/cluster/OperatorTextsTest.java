@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** The output for transient states of a broker group. */
 final class OperatorTextsTest {
 
-    private static final DescribeReplicaResponse GROUP = DescribeReplicaResponse.newBuilder()
+    private static final DescribeReplicaResponse BROKER_GROUP_STATUS = DescribeReplicaResponse.newBuilder()
             .setLeaderId(2)
             .addMembers(member(1, 100, true))
             .addMembers(member(2, 100, true))
@@ -27,24 +27,24 @@ final class OperatorTextsTest {
                 .build();
     }
 
-    private static String transferText(int to, int leader) {
+    private static String leadershipTransferText(int to, int leader) {
         return TransferLeadership.describeTransfer(
-                to, GROUP.toBuilder().setLeaderId(leader).build());
+                to, BROKER_GROUP_STATUS.toBuilder().setLeaderId(leader).build());
     }
 
     @Test
-    void transferOutputNamesTheReplicaThatMayRegainLeadership() {
+    void leadershipTransferOutputWarnsThatAHigherPriorityReplicaMayTakeOver() {
         String again = " (replica 4 has priority 200 and may take over again; see 'argosy raft priority')";
 
-        assertThat(transferText(2, 2)).isEqualTo("replica 2 is the leader" + again);
-        assertThat(transferText(0, 2)).isEqualTo("replica 2 is the leader" + again);
-        assertThat(transferText(2, 4))
+        assertThat(leadershipTransferText(2, 2)).isEqualTo("replica 2 is the leader" + again);
+        assertThat(leadershipTransferText(0, 2)).isEqualTo("replica 2 is the leader" + again);
+        assertThat(leadershipTransferText(2, 4))
                 .isEqualTo("replica 2 took over, but replica 4 has since become the leader" + again);
-        assertThat(transferText(4, 4)).isEqualTo("replica 4 is the leader");
+        assertThat(leadershipTransferText(4, 4)).isEqualTo("replica 4 is the leader");
     }
 
     @Test
-    void newLeaderDoesNotKnowHowLongAPeerWasUnresponsive() {
+    void peerThatNeverRespondedIsShownAsUnresponsiveSinceTheElection() {
         PeerProgress frozen = PeerProgress.newBuilder()
                 .setState("PROBE")
                 .setReachable(true)

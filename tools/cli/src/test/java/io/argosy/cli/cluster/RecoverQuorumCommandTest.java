@@ -32,7 +32,7 @@ final class RecoverQuorumCommandTest {
             reservation.ports().addresses();
 
     @Test
-    void raftAddIsSuggestedOnlyWithoutAHostList() throws Exception {
+    void raftAddCommandIsSuggestedOnlyIfReplicasCannotJoinAutomatically() throws Exception {
         createStoppedBrokerGroup();
         // Only a broker that is configured with a host list writes this file.
         Files.writeString(dataDirectory(2).resolve("replica-id"), "2\n");

@@ -252,7 +252,7 @@ final class RejectedChangesTest {
         whole.assertExitCode(CliExitCodes.PARTIAL).assertOutContains("!! broker group g1 has no leader: " + lost);
         // Each command uses its whole timeout, which may expire before the diagnosis on a busy machine.
         await().untilAsserted(() -> {
-            List<Run> waited = Run.inParallel(List.of(
+            List<Run> waited = Run.runInParallel(List.of(
                     () -> Run.of("produce t -e", endpoints(), "--timeout", "3s", "-m", "a"),
                     () -> Run.of("produce t -e", endpoints(), "--timeout", "3s", "--count", "2"),
                     () -> run("remove --replica " + second + " --timeout 3s")));
@@ -291,10 +291,10 @@ final class RejectedChangesTest {
     /** Acts like a command whose stale route names the follower as the leader. */
     private void removeReplicaViaFollower(int leader, int follower) {
         try (AdminClient asking = Run.connectionOptions("--timeout 60s -e", endpoints(), "--secret-file=" + secret)
-                .admin()) {
+                .openAdminClient()) {
             Group group = asking.groups().get(0);
             Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(follower), group.replicas());
-            MembershipOperations.remove(asking, stale, leader);
+            MembershipOperations.removeMember(asking, stale, leader);
         }
     }
 

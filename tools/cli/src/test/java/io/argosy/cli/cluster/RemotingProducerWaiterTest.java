@@ -51,7 +51,8 @@ final class RemotingProducerWaiterTest {
         "has only used another replica, 2, 3600, 35",
         "misses one refresh, 1, 61, 70"
     })
-    void waitCoversTheProducersRouteRefresh(String producer, int replica, long untilSeconds, long expectedSeconds) {
+    void drainWaitsUntilProducersHaveRefreshedTheirRoutes(
+            String producer, int replica, long untilSeconds, long expectedSeconds) {
         assertThat(waiterWithProducerAt(replica, untilSeconds).awaitProducersRerouted(1, ROUTE_REFRESH))
                 .isTrue();
         assertThat(nowSeconds).as(producer).isEqualTo(expectedSeconds);
@@ -68,7 +69,7 @@ final class RemotingProducerWaiterTest {
     }
 
     @Test
-    void waitIsSkippedWithoutProducersAndWarnsOnlyAboutOlderBrokers() {
+    void drainDoesNotWaitWithoutKnownProducersButWarnsAboutOlderBrokers() {
         var all = List.of(
                 status(1, RemotingProducers.newBuilder()),
                 DescribeReplicaResponse.newBuilder().setReplicaId(2).build());

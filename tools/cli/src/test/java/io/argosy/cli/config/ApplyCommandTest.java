@@ -320,7 +320,7 @@ final class ApplyCommandTest {
     }
 
     @Test
-    void enablingAccessControlRunsTheSameChecksAsItsCommand() throws IOException {
+    void applyRunsTheSafetyChecksBeforeEnablingAccessControl() throws IOException {
         runCli("cluster access off");
 
         apply("cluster: {access: on}").assertFailed(CliExitCodes.REJECTED, "argosy cluster access log", "--force");
@@ -328,7 +328,7 @@ final class ApplyCommandTest {
     }
 
     @Test
-    void pruneKeepsATopicThatIsMissingFromAClientsTruncatedTopicList() throws IOException {
+    void pruneKeepsATopicInUseEvenIfTheClientsTopicListIsTruncated() throws IOException {
         List<String> topics =
                 IntStream.rangeClosed(10, 30).mapToObj(n -> "many-" + n).toList();
         apply("topics: " + topics).assertSucceeded();
@@ -372,7 +372,7 @@ final class ApplyCommandTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void pruneRemovesOnlyUnlistedAndUnusedResourcesOfListedSectionsAndCanBeUndone() throws IOException {
+    void pruneReversiblyDeletesOnlyUnusedResourcesOmittedFromADeclaredSection() throws IOException {
         apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]")
                 .assertSucceeded();
         runCli("topic create %DLQ%idle");

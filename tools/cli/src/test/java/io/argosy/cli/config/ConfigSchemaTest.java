@@ -59,7 +59,7 @@ final class ConfigSchemaTest {
     }
 
     @Test
-    void everyOptionOfCreateAndAlterIsASettingOfTheSameName() {
+    void configFileSettingsMatchTheOptionsOfTheCreateAndAlterCommands() {
         assertThat(settings(ConfigSchema.TOPICS, "")).hasSameElementsAs(optionsOfCreateAndAlter("topic"));
         assertThat(settings(ConfigSchema.USERS, "permissions")).hasSameElementsAs(optionsOfCreateAndAlter("user"));
         assertThat(Set.copyOf(settings(ConfigSchema.NAMESPACES, ""))).isEqualTo(optionsOfCreateAndAlter("namespace"));
@@ -84,7 +84,7 @@ final class ConfigSchemaTest {
 
     @Test
     void renamedValueIsParsedUnderBothNamesAndExportedUnderTheOldName() {
-        ValueType<Integer> type = ValueType.choice(Map.of("continue", 1)).withLegacyExportName("continue", "go-on");
+        ValueType<Integer> type = ValueType.oneOf(Map.of("continue", 1)).withLegacyExportName("continue", "go-on");
 
         assertThat(List.of("continue", "go-on"))
                 .map(word -> type.parser().apply(List.of(word)))

@@ -24,7 +24,7 @@ final class ClusterClientTest {
             CountDownLatch interrupted = new CountDownLatch(1);
 
             try (RetryingClusterClient client = connection.client()) {
-                assertThatThrownBy(() -> client.request(cluster -> waitForEver(interrupted)))
+                assertThatThrownBy(() -> client.request(cluster -> blockUntilInterrupted(interrupted)))
                         .isInstanceOfSatisfying(
                                 CommandFailure.class,
                                 failure -> assertThat(failure.exitCode()).isEqualTo(CliExitCodes.NOT_REACHABLE))
@@ -34,7 +34,7 @@ final class ClusterClientTest {
         }
     }
 
-    private static boolean waitForEver(CountDownLatch interrupted) {
+    private static boolean blockUntilInterrupted(CountDownLatch interrupted) {
         try {
             new CountDownLatch(1).await();
             return true;

@@ -10,7 +10,7 @@ import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.server.remoting.RemotingSocket;
-import io.argosy.server.remoting.RemotingSocket.Received;
+import io.argosy.server.remoting.RemotingSocket.ReceivedFrame;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class RemotingSetupTest extends ClusterPerClass {
     void start() throws IOException {
         operatorSecret = run("user create operator --superuser -o json").text("secret");
         try (RemotingSocket nameServer = new RemotingSocket(cluster.endpoints().split("[;,]", -1)[0])) {
-            Received route = await().atMost(TIMEOUT)
+            ReceivedFrame route = await().atMost(TIMEOUT)
                     .until(
                             () -> nameServer.call(GET_ROUTE_CODE, Map.of("topic", "TBW102"), ""),
                             any -> any.code() == 0);
@@ -78,12 +78,12 @@ final class RemotingSetupTest extends ClusterPerClass {
         return socket;
     }
 
-    private static Received assertSucceeded(Received response) {
+    private static ReceivedFrame assertSucceeded(ReceivedFrame response) {
         assertThat(response.code()).as(response.remark()).isZero();
         return response;
     }
 
-    private static Received createTopic(RemotingSocket client, String topic, int queues) throws IOException {
+    private static ReceivedFrame createTopic(RemotingSocket client, String topic, int queues) throws IOException {
         String count = Integer.toString(queues);
         return client.call(
                 CREATE_TOPIC_CODE,
@@ -127,13 +127,14 @@ final class RemotingSetupTest extends ClusterPerClass {
         return fields;
     }
 
-    private static Received pull(RemotingSocket client, String group, String topic, String... more) throws IOException {
+    private static ReceivedFrame pull(RemotingSocket client, String group, String topic, String... more)
+            throws IOException {
         Map<String, String> fields = queueHeaderFields(group, topic, more);
         fields.put("queueOffset", "0");
         return client.call(PULL_CODE, fields, "");
     }
 
-    private Received callAsOperator(int code, String group) throws IOException {
+    private ReceivedFrame callAsOperator(int code, String group) throws IOException {
         Map<String, String> fields = RemotingSocket.signedFields(
                 "operator", operatorSecret, Map.of("consumerGroup", group), ByteString.EMPTY);
         return connect().call(code, fields, "");
@@ -183,7 +184,7 @@ final class RemotingSetupTest extends ClusterPerClass {
     }
 
     @Test
-    void pendingRetriesCountForTheirConsumerGroup() throws Exception {
+    void retryTopicBacklogIsReportedAsFailedMessagesOfTheConsumerGroup() throws Exception {
         String topic = "%RETRY%failing";
         RemotingSocket client = connectConsumer(
                 "a",
@@ -264,18 +265,20 @@ final class RemotingSetupTest extends ClusterPerClass {
     }
 
     @Test
-    void pullWithANewerSqlVersionWaitsUntilTheClientConfirmsItsFilter() throws Exception {
+    void pullWithANewerSubscriptionVersionWaitsForTheClientsSqlFilter() throws Exception {
         String filter = "TAGS = 'bill'";
         RemotingSocket client = connectConsumer("a", "sql", "", subscription("events", "SQL92", filter, 1));
         String info = "{\"mqTable\":{{\"queueId\":0}:{}},\"subscriptionSet\":[%s]}";
         String[] newer = {"expressionType", "SQL92", "subVersion", "2"};
 
-        client.respondTo(RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", "a = 1", 2)));
+        client.stubResponseToServerRequest(
+                RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", "a = 1", 2)));
         for (int i = 0; i < 3; i++) {
             assertThat(pull(client, "sql", "events", newer).code()).isEqualTo(SUBSCRIPTION_NOT_LATEST);
         }
 
-        client.respondTo(RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", filter, 2)));
+        client.stubResponseToServerRequest(
+                RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", filter, 2)));
         await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(pull(client, "sql", "events", newer).bodyText())
@@ -359,7 +362,7 @@ final class RemotingSetupTest extends ClusterPerClass {
     }
 
     @Test
-    void nestedCommandsOfExplainAndTheConsoleInheritTheTimeout() {
+    void nonInteractiveConnectionConfigInheritsTheTimeoutOption() {
         var connection = Run.connectionOptions("--timeout 60s -e", cluster.endpoints());
         assertThat(connection.config().nonInteractive().timeout()).hasSeconds(60);
     }

@@ -45,7 +45,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void featuresAreShownWithTheLevelOfEachReplica() throws IOException {
+    void raftFeaturesCommandShowsTheFeatureLevelOfEachReplica() throws IOException {
         JsonNode features = run("raft features -o json").json();
 
         assertThat(features.get("replicas"))
@@ -154,7 +154,8 @@ final class SettingsCommandsTest extends ClusterPerClass {
     @Test
     void replicasReportTheGaugesThatHealthChecksUse() {
         try (AdminClient admin = adminClient()) {
-            List<GaugeValue> gauges = admin.describe(admin.groups().get(0)).getGaugesList();
+            List<GaugeValue> gauges =
+                    admin.describeBrokerGroup(admin.groups().get(0)).getGaugesList();
 
             assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(UnhealthyCluster.GAUGES);
             assertThat(gauges)
@@ -204,8 +205,8 @@ final class SettingsCommandsTest extends ClusterPerClass {
                 String name = "passed-on-" + replica.replicaId();
                 var create = ConfigureGroupRequest.newBuilder().setName(name).setCreate(true);
                 var delete = DeleteGroupRequest.newBuilder().setName(name);
-                admin.requestAt(replica.adminAddress(), stub -> stub.configureGroup(create.build()));
-                admin.requestAt(replica.adminAddress(), stub -> stub.deleteGroup(delete.build()));
+                admin.sendRequestTo(replica.adminAddress(), stub -> stub.configureGroup(create.build()));
+                admin.sendRequestTo(replica.adminAddress(), stub -> stub.deleteGroup(delete.build()));
                 run("group describe", name).assertErrContains("there is no consumer group " + name);
             }
         }
@@ -253,7 +254,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void groupBacksOffByDefaultUnlessAttemptsAreConfigured() throws IOException {
+    void backoffWhenAllMessagesFailIsTheDefaultUnlessMaxAttemptsAreSet() throws IOException {
         run("group create patient").assertOutContains("waits if everything fails");
         run("group alter patient --attempts 3").assertOutContains("keeps retrying if everything fails");
         run("group alter patient --if-all-fail wait").assertOutContains("waits if");
@@ -318,7 +319,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void filterRetentionIsSetAndShown() throws IOException {
+    void retentionTimeOfSubscriptionFiltersIsSetAndShown() throws IOException {
         run("group create cautious --keep-filters 2h").assertOutContains("filters kept for 2h");
         assertThat(run("group describe cautious -o json").number("keepFiltersMillis"))
                 .isEqualTo(7_200_000);
@@ -328,7 +329,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
 
     @Test
     @LongRun
-    void filterIsDroppedOnlyIfItExistsAndIsUnused() {
+    void dropFilterCommandRejectsActiveAndUnknownFilters() {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer = client.simpleConsumer("choosers")
                         .subscribe("parts", Filter.tags("paid"))

@@ -151,16 +151,16 @@ final class StatisticsOutputTest extends ClusterPerClass {
 
     /** A pipe whose reader exits after a given number of JSON documents. */
     private static final class Pipe extends Writer {
-        private final int documents;
+        private final int jsonDocumentsBeforeClose;
         private final StringBuilder receivedText = new StringBuilder();
 
-        Pipe(int documents) {
-            this.documents = documents;
+        Pipe(int jsonDocumentsBeforeClose) {
+            this.jsonDocumentsBeforeClose = jsonDocumentsBeforeClose;
         }
 
         @Override
         public void write(char[] text, int from, int count) throws IOException {
-            if (receivedText.toString().lines().filter("}"::equals).count() == documents) {
+            if (receivedText.toString().lines().filter("}"::equals).count() == jsonDocumentsBeforeClose) {
                 throw new IOException("Broken pipe");
             }
             receivedText.append(text, from, count);
@@ -224,7 +224,8 @@ final class StatisticsOutputTest extends ClusterPerClass {
 
             assertThat(replicas).hasSize(3).allSatisfy(replica -> {
                 var request = ListGroupsRequest.newBuilder().setFigures(true).build();
-                ListGroupsResponse response = admin.requestAt(replica.adminAddress(), stub -> stub.listGroups(request));
+                ListGroupsResponse response =
+                        admin.sendRequestTo(replica.adminAddress(), stub -> stub.listGroups(request));
                 assertThat(response.getFiguresCount()).isPositive().isEqualTo(response.getGroupsCount());
             });
         }

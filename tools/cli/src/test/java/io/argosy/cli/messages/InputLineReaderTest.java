@@ -83,7 +83,7 @@ final class InputLineReaderTest {
     }
 
     @Test
-    void oversizedLineIsCountedButNotBuffered() throws IOException {
+    void oversizedLineIsTruncatedAndReportsItsFullSize() throws IOException {
         byte[] bytes = new byte[LINE_MAX + 7];
         bytes[bytes.length - 2] = '\n';
 

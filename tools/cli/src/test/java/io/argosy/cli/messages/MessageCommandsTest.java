@@ -116,7 +116,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripKeepsValuesThatLookLikeArgumentFiles() throws IOException {
+    void bodyOrKeyStartingWithAnAtSignIsSentLiterally() throws IOException {
         String file = "@" + Files.writeString(directory.resolve("arguments"), "--until-end");
 
         runOk("produce mentions -m", "@@all ${user.name}", "--key", "@@k");
@@ -129,7 +129,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripKeepsTheOrderOfAQueue() throws IOException {
+    void exportAndImportKeepTheMessageOrderOfAQueue() throws IOException {
         List<String> bodies =
                 lines(40).stream().map(line -> line + " ".repeat(30_000)).toList();
         runOk("topic create ledger-copy --queues 4");
@@ -143,7 +143,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripOfDeadLettersKeepsTheirContent() throws IOException {
+    void exportAndImportKeepTheContentOfDeadLetters() throws IOException {
         createDeadLetters("returns", 1);
 
         Run shown = runOk("dlq show returns -o jsonl");
@@ -158,7 +158,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripWarnsIfALimitTruncatesTheExport() {
+    void exportWarnsIfTruncatedByTheMessageLimit() {
         createDeadLetters("claims", 2);
 
         runOk("dlq show claims -n 1 -o jsonl").assertErrContains("higher --count");
@@ -175,7 +175,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripOfABinaryBodyNeedsJsonAndTextOutputWarns() throws IOException {
+    void binaryBodyIsPreservedInJsonOutputAndCausesAWarningInTextOutput() throws IOException {
         String body = "\"bodyBase64\":\"/woNAA==\"";
         runOk("produce binary --format json -f", writeFile("{" + body + "}\n{" + body + "}"));
 
@@ -189,7 +189,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripThroughTailEscapesOnlyOnATerminal() {
+    void tailCommandEscapesControlCharactersOnlyOnATerminal() {
         runOk("produce bells -m", "a\u0007b");
 
         for (Destination destination : Destination.values()) {
@@ -202,20 +202,20 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
-    void roundTripWarnsIfACarriageReturnSplitsALine() throws IOException {
+    void produceWarnsIfAStrayCarriageReturnSplitsAnInputLine() throws IOException {
         runOk("produce segments -f", writeFile("a\r\nb\rc\n")).assertErrContains("line 2 ends with a carriage return");
         assertThat(runOk("produce segments -f", writeFile("a\rb\r")).err()).doesNotContain("carriage");
     }
 
     @Test
-    void roundTripWarnsAboutJsonFieldsThatAreNotImported() throws IOException {
+    void produceWarnsAboutJsonFieldsThatAreNotImported() throws IOException {
         String line = "{\"body\":\"a\",\"key\":\"k\",\"headers\":{\"h\":\"v\"}}";
 
         runOk("produce foreign --format json -f", writeFile(line)).assertErrContains("not imported: headers, key.");
     }
 
     @Test
-    void roundTripDecompressesTheBodyOfAGrpcProducer() throws IOException {
+    void gzipBodyFromAGrpcProducerIsPrintedDecompressed() throws IOException {
         ByteString.Output body = ByteString.newOutput();
         try (OutputStream out = new GZIPOutputStream(body)) {
             out.write("an order".getBytes(UTF_8));
@@ -288,7 +288,7 @@ final class MessageCommandsTest extends ClusterPerClass {
 
     /** A broker returns only a few megabytes per response. */
     @Test
-    void lastMessagesAreShownRegardlessOfSize() {
+    void tailCommandShowsAllRequestedMessagesDespiteTheResponseSizeLimit() {
         runOk("topic create films --queues 1");
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {

@@ -113,7 +113,7 @@ final class MessageDeliveryOutcomeOutputTest {
     }
 
     @Test
-    void transactionThatNeedsAnOperatorIsShownAsParked() {
+    void longOpenTransactionIsShownAsNeedingAnOperator() {
         FoundMessage.Builder young =
                 FoundMessage.newBuilder().setStoredMillis(Instant.now().toEpochMilli());
         FoundMessage.Builder old = FoundMessage.newBuilder()
@@ -132,7 +132,7 @@ final class MessageDeliveryOutcomeOutputTest {
     }
 
     @Test
-    void explainShowsATransactionAsParkedOnlyWhileItIsKnownToBeOpen() {
+    void explainCommandFlagsAnOldTransactionOnlyIfKnownToBeOpen() {
         ExplainMessageResponse.Builder old = history().addEvents(event("", "WAITS_FOR_COMMIT"));
         ExplainMessageResponse.Builder young = old.clone();
         young.getEventsBuilder(0).setMillis(Instant.now().toEpochMilli());

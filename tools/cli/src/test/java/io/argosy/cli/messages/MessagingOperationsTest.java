@@ -136,7 +136,7 @@ final class MessagingOperationsTest extends ClusterPerClass {
 
     /** Recalled messages keep their delivery time, and open transactions have none. */
     @Test
-    void histogramBucketsSumToTheTotal() throws IOException {
+    void delayedMessageHistogramBucketsSumToTheTotal() throws IOException {
         Run recalled = run("produce slots -m x --after 1h -o json");
         runOk("timer recall", recalled.text("recallHandle"));
         runOk("produce slots -m x --after 3d");

@@ -16,8 +16,8 @@ final class FieldsTest {
                     "LENGTH",
                     "length",
                     String::length,
-                    ColumnLayout.PLAIN.atPosition(2).dropOrder(2))
-            .columnAndJson("LETTERS", "letters", word -> List.of("x", word), ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.PLAIN.atPosition(2).withHideOrder(2))
+            .columnAndJson("LETTERS", "letters", word -> List.of("x", word), ColumnLayout.PLAIN.withHideOrder(1))
             .json("word", word -> word)
             .columnAndJson("ABSENT", "absent", word -> Optional.empty(), ColumnLayout.SPARSE.withPlaceholder("-"))
             .jsonIfSet("empty", word -> "")
@@ -33,7 +33,7 @@ final class FieldsTest {
 
     @Test
     void tableColumnsAreInTheConfiguredOrder() {
-        assertThat(TerminalTable.of(fields, List.of("ab")).lines())
+        assertThat(TerminalTable.render(fields, List.of("ab")).lines())
                 .containsExactly("LETTERS  ABSENT  LENGTH", "x, ab         -       2");
     }
 }

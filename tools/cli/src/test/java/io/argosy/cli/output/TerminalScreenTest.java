@@ -25,7 +25,7 @@ final class TerminalScreenTest {
 
     /** Otherwise the most important lines, which come first, would scroll away. */
     @Test
-    void linesThatDoNotFitAreCounted() {
+    void linesBeyondTheScreenHeightAreReplacedByTheirCount() {
         assertThat(render(4, "1\n2\n3\n4\n5\n").lines())
                 .containsExactly("<top>1", "2", "... and 3 more lines", "<end>");
     }

@@ -23,7 +23,7 @@ final class TerminalTableTest {
 
     private static final List<Heading> LAYOUT = List.of(
             new Heading("CLIENT", ColumnLayout.PLAIN.wrapped()),
-            new Heading("GROUP", ColumnLayout.PLAIN.dropOrder(1)),
+            new Heading("GROUP", ColumnLayout.PLAIN.withHideOrder(1)),
             new Heading("LAG", ColumnLayout.PLAIN));
 
     /** Returns the columns of every table, by the field that declares it. */
@@ -86,15 +86,15 @@ final class TerminalTableTest {
             "SUPPORTS",
             "LEVEL");
 
-    private static final String NAME = "returns-of-the-european-warehouse";
-    private static final String ID = "0127C4A6B8863C1F7D0B3B50CE02289AFB";
-    private static final String HANDLE = "AQAAAAcAAAGim1_0IgAA".repeat(6);
+    private static final String LONG_RESOURCE_NAME = "returns-of-the-european-warehouse";
+    private static final String MESSAGE_ID = "0127C4A6B8863C1F7D0B3B50CE02289AFB";
+    private static final String LONG_RECALL_HANDLE = "AQAAAAcAAAGim1_0IgAA".repeat(6);
 
     /** Returns a value of realistic length. */
     private static String cell(Heading heading) {
         String title = heading.title();
         if (heading.layout().overflowsToOwnLine()) {
-            return HANDLE;
+            return LONG_RECALL_HANDLE;
         }
         if (heading.layout().wrappable()) {
             return "some words of a long text, more of them than a line of a terminal has room for, and one more";
@@ -103,11 +103,11 @@ final class TerminalTableTest {
             return "1234567";
         }
         return switch (title) {
-            case "ID", "MESSAGE ID" -> ID;
+            case "ID", "MESSAGE ID" -> MESSAGE_ID;
             case "DUE", "WHEN", "FROM", "FIRST", "PAUSED UNTIL", "NEXT ATTEMPT FROM" -> "2026-12-22T01:31:26.626Z";
             case "LAG TIME" -> "47h";
             case "CLIENT" -> "worker-7c9d@4711@0@2m4x1";
-            case "TOPIC", "GROUP", "BROKER GROUP", "REPLICA", "FEATURE" -> NAME;
+            case "TOPIC", "GROUP", "BROKER GROUP", "REPLICA", "FEATURE" -> LONG_RESOURCE_NAME;
             default -> "read-write";
         };
     }
@@ -120,9 +120,9 @@ final class TerminalTableTest {
             List<String> row = layout.stream().map(TerminalTableTest::cell).toList();
 
             List<String> lines =
-                    TextTable.of(layout, List.of(row), NARROW_WIDTH).lines().toList();
+                    TextTable.render(layout, List.of(row), NARROW_WIDTH).lines().toList();
 
-            String wide = row.contains(HANDLE) ? HANDLE : "no handle";
+            String wide = row.contains(LONG_RECALL_HANDLE) ? LONG_RECALL_HANDLE : "no handle";
             assertThat(lines)
                     .as(entry.getKey())
                     .allMatch(line ->
@@ -133,15 +133,15 @@ final class TerminalTableTest {
             for (int i = 0; i < row.size(); i++) {
                 Heading heading = layout.get(i);
                 String cell = row.get(i);
-                if (!heading.layout().wrappable() && heading.layout().dropOrder() == 0) {
+                if (!heading.layout().wrappable() && heading.layout().hideOrderWhenTooWide() == 0) {
                     assertThat(lines)
                             .as(entry.getKey() + ", " + heading.title())
                             .anyMatch(line -> line.contains(cell));
                 }
             }
-            assertThat(TerminalTable.of(layout, List.of(row)).lines())
+            assertThat(TerminalTable.render(layout, List.of(row)).lines())
                     .as("without a terminal " + entry.getKey() + " has all")
-                    .containsExactly(TextTable.of(layout, List.of(row), Integer.MAX_VALUE)
+                    .containsExactly(TextTable.render(layout, List.of(row), Integer.MAX_VALUE)
                             .lines()
                             .toArray(String[]::new))
                     .hasSize(2)
@@ -155,7 +155,9 @@ final class TerminalTableTest {
         for (Map.Entry<String, List<Heading>> entry : tables().entrySet()) {
             List<Heading> layout = entry.getValue();
 
-            assertThat(layout.get(0).layout().dropOrder()).as(entry.getKey()).isZero();
+            assertThat(layout.get(0).layout().hideOrderWhenTooWide())
+                    .as(entry.getKey())
+                    .isZero();
         }
     }
 
@@ -163,13 +165,15 @@ final class TerminalTableTest {
     void narrowTableDropsAsFewColumnsAsPossibleInDropOrder() {
         List<Heading> layout = List.of(
                 new Heading("TOPIC", ColumnLayout.PLAIN),
-                new Heading("TYPE", ColumnLayout.PLAIN.dropOrder(2)),
-                new Heading("FULL", ColumnLayout.PLAIN.dropOrder(1)));
+                new Heading("TYPE", ColumnLayout.PLAIN.withHideOrder(2)),
+                new Heading("FULL", ColumnLayout.PLAIN.withHideOrder(1)));
         List<List<String>> rows = List.of(List.of("orders", "normal", "delete-oldest"));
 
-        assertThat(TextTable.of(layout, rows, 29)).contains("orders  normal  delete-oldest");
-        assertThat(TextTable.of(layout, rows, 28)).contains("orders  normal").doesNotContain("FULL", "delete-oldest");
-        assertThat(TextTable.of(layout, rows, 13)).contains("orders").doesNotContain("TYPE", "normal");
+        assertThat(TextTable.render(layout, rows, 29)).contains("orders  normal  delete-oldest");
+        assertThat(TextTable.render(layout, rows, 28))
+                .contains("orders  normal")
+                .doesNotContain("FULL", "delete-oldest");
+        assertThat(TextTable.render(layout, rows, 13)).contains("orders").doesNotContain("TYPE", "normal");
     }
 
     @Test
@@ -179,14 +183,14 @@ final class TerminalTableTest {
                 new Heading("LAG", ColumnLayout.SPARSE),
                 new Heading("PAUSED", ColumnLayout.SPARSE));
 
-        assertThat(TextTable.of(layout, List.of(List.of("billing", "", ""), List.of("mails", "5", "")), 80)
+        assertThat(TextTable.render(layout, List.of(List.of("billing", "", ""), List.of("mails", "5", "")), 80)
                         .lines())
                 .containsExactly("GROUP    LAG", "billing", "mails    5");
     }
 
     @Test
     void numbersAreRightAlignedAndTextIsNot() {
-        String table = TerminalTable.of(
+        String table = TerminalTable.render(
                 LAYOUT, List.of(List.of("a", "billing", "10"), List.of("long name", "b", "-"), List.of("", "c", "5")));
 
         assertThat(table.lines())
@@ -201,7 +205,7 @@ final class TerminalTableTest {
     void withoutATerminalALongTextWidensOnlyItsOwnRow() {
         String text = "x".repeat(900);
 
-        assertThat(TerminalTable.of(LAYOUT, List.of(List.of(text, "b", "1"), List.of("a", "b", "2")))
+        assertThat(TerminalTable.render(LAYOUT, List.of(List.of(text, "b", "1"), List.of("a", "b", "2")))
                         .lines())
                 .containsExactly("CLIENT  GROUP  LAG", text + "  b        1", "a       b        2");
     }
@@ -209,7 +213,7 @@ final class TerminalTableTest {
     @Test
     void wideCharactersOccupyTwoColumns() {
         String table =
-                TerminalTable.of(LAYOUT, List.of(List.of("注文サービス", "請求", "1"), List.of("orders", "billing", "2")));
+                TerminalTable.render(LAYOUT, List.of(List.of("注文サービス", "請求", "1"), List.of("orders", "billing", "2")));
 
         assertThat(table.lines())
                 .containsExactly(
@@ -220,7 +224,7 @@ final class TerminalTableTest {
 
     @Test
     void textWrapsAtWordBoundariesAndNumbersNeverWrap() {
-        String table = TextTable.of(
+        String table = TextTable.render(
                 LAYOUT,
                 List.of(
                         List.of("a-text-with-a-word-that-has-no-end-in-sight", "billing", "1234567890"),
@@ -247,6 +251,6 @@ final class TerminalTableTest {
                 .mapToObj(i -> List.of("topic-" + i, "g1", Integer.toString(i)))
                 .toList();
 
-        assertThat(TerminalTable.of(LAYOUT, rows).lines()).hasSize(50_001);
+        assertThat(TerminalTable.render(LAYOUT, rows).lines()).hasSize(50_001);
     }
 }

@@ -154,7 +154,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void benchmarksUseTheProfileButEmbeddedCommandsDoNot() throws IOException {
+    void benchCommandUsesTheProfileButInProcessCliCallsDoNot() throws IOException {
         saveAndSelect("prod", "endpoints: prod:1\n");
         environment.put("ARGOSY_USER", "anna");
         CommandLine line = ArgosyMain.commandLineFor(new String[] {"bench"}, cliEnvironment());
@@ -297,7 +297,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void newClusterReplacesAStoppedClustersProfileButNoUserProfile() throws Exception {
+    void newLocalClusterOverwritesStaleGeneratedProfilesButNotUserProfiles() throws Exception {
         save("dev", "endpoints: mine:1\n");
         assertThat(start("dev", "a:1", true)).isEqualTo("dev-2");
         run("profile use dev-2");

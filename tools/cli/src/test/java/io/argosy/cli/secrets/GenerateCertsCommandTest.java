@@ -36,7 +36,7 @@ final class GenerateCertsCommandTest {
     }
 
     @Test
-    void singleCaSignsAllCertificatesAndIsKeptWhenTheyAreRegenerated() throws Exception {
+    void initialAndRegeneratedCertificatesAreSignedByTheSameCa() throws Exception {
         String out = "--out=" + directory;
 
         assertThat(run(CliExitCodes.OK, "tls init --hosts=a,10.0.0.7", out))

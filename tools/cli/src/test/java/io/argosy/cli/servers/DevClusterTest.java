@@ -117,7 +117,7 @@ final class DevClusterTest extends ClusterPerClass {
     }
 
     @Test
-    void releasedMessageIsRedeliveredWithItsNextAttempt() {
+    void releasedMessageIsRedeliveredWithAnIncrementedAttemptCount() {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("again", "x".getBytes(UTF_8)));
         }
@@ -263,7 +263,7 @@ final class DevClusterTest extends ClusterPerClass {
 
     /** The topic does not exist yet when the consumer looks for it. */
     @Test
-    void latenciesAreMeasuredWithoutTheClusterSecretToo() {
+    void latencyBenchmarkRunsWithoutTheClusterSecret() {
         Run.of("bench e2e --rate 100 --warm-up 0 --seconds 0.5 --slice 0.5 -e", cluster.endpoints())
                 .assertSucceeded()
                 .assertOutContains("p99");

@@ -144,7 +144,7 @@ final class DoctorTest {
     }
 
     @Test
-    void adviceLeavesTheExitCodeAtZero() throws IOException {
+    void advisoryFindingsLeaveTheExitCodeAtZero() throws IOException {
         writeSystemFile("proc/sys/vm/swappiness", "60");
 
         assertThat(checksWithResult("advice")).containsOnlyKeys("vm.swappiness");
@@ -171,7 +171,7 @@ final class DoctorTest {
     }
 
     @Test
-    void runningBrokerIsCheckedAgainstItsOwnLimitsAndItsContainer() throws IOException {
+    void checksUseTheProcessAndContainerLimitsOfTheRunningBroker() throws IOException {
         String command = "java -Xmx768m -Xmx3g io.argosy.cli.ArgosyMain broker --config ";
         writeSystemFile("proc/77/cmdline", command.replace(' ', '\0') + config() + "\0");
         writeSystemFile("proc/77/limits", processLimitsText("unlimited", "4096"));

@@ -129,7 +129,7 @@ final class ClusterSettingsEditorTest {
 
     /** Each command waits for its whole timeout, so they run in parallel on separate clusters. */
     @Test
-    void settingsChangesFailWhileTheOwningGroupIsLeaderlessButOwnershipCanMove() throws IOException {
+    void leaderlessSettingsOwnerBlocksChangesButCanBeReplacedByAnotherBrokerGroup() throws IOException {
         try (ClusterSettingsGroups moving =
                         new ClusterSettingsGroups(Files.createDirectory(directory.resolve("moving")), "a", "b");
                 ClusterSettingsGroups replacing =
@@ -139,7 +139,7 @@ final class ClusterSettingsEditorTest {
                 groups.group("a").loseLeaderPermanently();
             }
 
-            List<Run> runs = Run.inParallel(List.of(
+            List<Run> runs = Run.runInParallel(List.of(
                     () -> groups.run("user create stock"),
                     () -> moving.run("cluster home b"),
                     () -> replacing.run("cluster home b --replace")));
@@ -166,7 +166,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void accessControlIsNotEnabledIfTheMissingPermissionListIsTruncated() {
+    void enablingAccessControlIsRejectedIfTheReportOfMissingPermissionsIsIncomplete() {
         runOk("user create root --superuser");
         runOk("cluster access log");
         groups.group("b").truncateMissingPermissions();

@@ -42,7 +42,7 @@ final class NamespaceCommandTest {
     }
 
     @Test
-    void namespaceCanBeIsolatedOnceItsClientsAreGone() throws IOException {
+    void namespaceIsolationCanBeEnabledOnceTheNamespaceHasNoClients() throws IOException {
         cluster.runOk("produce orders -m", "of all", "--namespace", "shop");
         try (ArgosyClient shop = TestClusters.clientBuilder(cluster.endpoints())
                         .namespace("shop")

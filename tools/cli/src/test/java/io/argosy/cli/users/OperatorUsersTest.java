@@ -46,7 +46,7 @@ final class OperatorUsersTest {
     private static Run runAs(String user, String... args) {
         String secretFile = directory.resolve(user).toString();
         String[] login = {"--user", user, "--user-secret-file", secretFile, "--endpoints", cluster.endpoints()};
-        return Run.withOptions(login, Run.splitArgs(args));
+        return Run.runWithOptions(login, Run.splitArgs(args));
     }
 
     private static Run runOk(String user, String... args) {
@@ -312,7 +312,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void remotingAdminAccessAndCreationQuotasAreSettingsOfAUser() throws IOException {
+    void remotingAdminAccessAndTopicAndGroupQuotasAreSetPerUser() throws IOException {
         runOk("root", "user create tenant --remoting-admin false");
 
         JsonNode limited =

@@ -55,7 +55,7 @@ final class ReserveCommandsTest extends ClusterPerClass {
 
     @Test
     @Order(1)
-    void reservedSpaceMustFitThePoolAndPersistsUntilRemoved() throws IOException {
+    void topicSpaceReservationIsLimitedByCapacityAndPersistsUntilRemoved() throws IOException {
         runOk("topic create payments --reserve 2MiB");
         runOk("topic alter payments --retention 7d");
         assertThat(reservedSpaceOf("payments")).isEqualTo("2MiB");

@@ -77,9 +77,10 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             fanOut.letUnreachableGroupsSyncLater(after.newestSettings().getChangedMillis());
         }
         var responses = replies.stream().map(GroupResult::response).toList();
-        List<String> notes = new ArrayList<>(SmallReserveWarning.of(request.getName(), request.getReserveBytes()));
+        List<String> notes =
+                new ArrayList<>(SmallReserveWarning.warningsFor(request.getName(), request.getReserveBytes()));
         if (request.getRetentionMillis() != 0) {
-            notes.addAll(retentionNote(responses));
+            notes.addAll(shortenedRetentionNotes(responses));
         }
         return ChangeResult.of(after, notes);
     }
@@ -92,7 +93,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                         .map(problem -> "nothing was changed: " + problem));
     }
 
-    private List<String> retentionNote(List<AlterTopicResponse> responses) {
+    private List<String> shortenedRetentionNotes(List<AlterTopicResponse> responses) {
         long tooOld =
                 responses.stream().mapToLong(AlterTopicResponse::getTooOldThen).sum();
         return responses.stream()
@@ -138,8 +139,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         int queues = change.getQueueCount() + (more ? topic.totalQueueCount() : 0);
         TopicChangePlanner planner =
                 new TopicChangePlanner(change.toBuilder().setQueueCount(queues).build(), places);
-        CommandFailure.rejectIfPresent(planner.problem());
-        Map<String, AlterTopicRequest> byName = planner.requests(nowMillis);
+        CommandFailure.rejectIfPresent(planner.validationError());
+        Map<String, AlterTopicRequest> byName = planner.requestsByBrokerGroup(nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
         topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));
         return requests;

@@ -43,8 +43,8 @@ public record ChangeBackup(Action action, Optional<Duration> restoreWindow, bool
         return new ChangeResult(
                 "BackupChanged",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
-                formatSummary(names, first) + expiryText(rows),
-                action == Action.ENABLE ? List.of(secretsNote(first)) : List.of());
+                formatSummary(names, first) + describeHistoryExpiry(rows),
+                action == Action.ENABLE ? List.of(secretsNeededForRestoreNote(first)) : List.of());
     }
 
     private String formatSummary(String names, BackupInfo backup) {
@@ -65,19 +65,19 @@ public record ChangeBackup(Action action, Optional<Duration> restoreWindow, bool
     }
 
     /** Says when the window begins to delete history, which differs between feature levels. */
-    private String expiryText(List<DescribeBackup.Row> rows) {
+    private String describeHistoryExpiry(List<DescribeBackup.Row> rows) {
         if (action != Action.ALTER && action != Action.ENABLE) {
             return "";
         }
         Optional<String> withoutGrace = Optional.of("older history is deleted after the next checkpoint")
                 .filter(text -> action == Action.ALTER);
         return rows.stream()
-                .flatMap(row -> row.gracePeriod().or(() -> withoutGrace).stream()
+                .flatMap(row -> row.describeWindowGracePeriod().or(() -> withoutGrace).stream()
                         .map(text -> System.lineSeparator() + row.brokerGroup() + ": " + text))
                 .collect(Collectors.joining());
     }
 
-    private static String secretsNote(BackupInfo backup) {
+    private static String secretsNeededForRestoreNote(BackupInfo backup) {
         return backup.getEncrypted()
                 ? "note: a restore needs the cluster secret and the key file, which are not in the backup. Keep copies"
                         + " of both at another site"

@@ -26,7 +26,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     private static final Duration FILTER_RETENTION_DEFAULT = Duration.ofDays(1);
 
     /** How long all deliveries must fail before the broker assumes an outage and stops counting attempts. */
-    private static final Duration BACKOFF_AFTER = Duration.ofSeconds(30);
+    private static final Duration FAILURE_DURATION_BEFORE_BACKOFF = Duration.ofSeconds(30);
 
     public static ConfigureGroupRequest.Builder pauseRequest(Duration time, String reason) {
         CommandFailure.throwUsageErrorIf(time.isZero(), "--for must be 1ms or more");
@@ -85,12 +85,13 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         long totalMillis = IntStream.range(0, settings.getAttempts() - 1)
                 .mapToLong(retry -> delays.get(Math.min(retry, delays.size() - 1)))
                 .sum();
-        if (totalMillis <= BACKOFF_AFTER.toMillis()) {
+        if (totalMillis <= FAILURE_DURATION_BEFORE_BACKOFF.toMillis()) {
             fanOut.printNote("warning: the first messages of an outage will move to the dead-letter queue. A message"
                     + " can use up all its delivery attempts within "
                     + Durations.format(totalMillis)
                     + ", but the consumer group backs off only after every delivery has failed for "
-                    + Durations.format(BACKOFF_AFTER) + ". To avoid this, increase --attempts or --delays");
+                    + Durations.format(FAILURE_DURATION_BEFORE_BACKOFF)
+                    + ". To avoid this, increase --attempts or --delays");
         }
     }
 

@@ -79,7 +79,7 @@ public record CreateTopic(
                             + ShellQuoting.quoteLastArgument(name) + "'");
             TopicRouteWaiter.awaitRoute(admin.config(), name, part);
         }
-        List<String> notes = new ArrayList<>(SmallReserveWarning.of(name, reserveBytes));
+        List<String> notes = new ArrayList<>(SmallReserveWarning.warningsFor(name, reserveBytes));
         List<Group> all = fanOut.hasGroupSelection() ? BrokerGroupChooser.availableGroups(admin.groups()) : candidates;
         notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, fanOut.availableGroups(all), List.of(name)));
         return ChangeResult.of(topic, notes);

@@ -84,13 +84,13 @@ public final class MembershipOperations {
      * A membership or leadership request, with functions that extract the status and rejection reason from its
      * response.
      *
-     * @param alreadyDoneReason the rejection reason that a retry gets if an earlier attempt has already applied the change
+     * @param rejectionReasonIfAlreadyApplied the rejection reason that a retry gets if an earlier attempt has already applied the change
      */
     private record ChangeRequest<T>(
             Function<AdminBlockingStub, T> call,
             Function<T, AdminStatus> status,
             Function<T, String> rejectionReasonOf,
-            String alreadyDoneReason) {}
+            String rejectionReasonIfAlreadyApplied) {}
 
     /**
      * Which rejections to retry, and for how long.
@@ -109,7 +109,7 @@ public final class MembershipOperations {
         private final ChangeRequest<T> request;
         private final RetryPolicy policy;
         private AdminCode code = AdminCode.ADMIN_CODE_OK;
-        private String reason = "";
+        private String lastRejectionReason = "";
         /** Whether an attempt ended with an unknown outcome, so that the change may have been applied. */
         private boolean outcomeUnknown;
 
@@ -133,11 +133,13 @@ public final class MembershipOperations {
             String reported = "";
             while (true) {
                 code = AdminCode.ADMIN_CODE_OK;
-                reason = "";
+                lastRejectionReason = "";
                 try {
                     return Optional.of(admin.requestOnce(group, this::attempt, request.status));
                 } catch (CommandFailure e) {
-                    if (outcomeUnknown && !reason.isEmpty() && reason.equals(request.alreadyDoneReason)) {
+                    if (outcomeUnknown
+                            && !lastRejectionReason.isEmpty()
+                            && lastRejectionReason.equals(request.rejectionReasonIfAlreadyApplied)) {
                         return Optional.empty();
                     }
                     long now = policy.nanoClock.getAsLong();
@@ -152,7 +154,7 @@ public final class MembershipOperations {
                     }
                     // Tell the user why the command is waiting only if the rejection is transient. Any other rejection
                     // is printed once, as the final error.
-                    if (policy.retryableReasons.contains(reason)
+                    if (policy.retryableReasons.contains(lastRejectionReason)
                             && !problem.equals(reported)
                             && now - reportedNanos >= REPORT_INTERVAL_NANOS) {
                         policy.progressPrinter.accept(problem);
@@ -168,7 +170,7 @@ public final class MembershipOperations {
             try {
                 T response = request.call.apply(stub);
                 code = request.status.apply(response).getCode();
-                reason = request.rejectionReasonOf.apply(response);
+                lastRejectionReason = request.rejectionReasonOf.apply(response);
                 outcomeUnknown |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
                 return response;
             } catch (StatusRuntimeException e) {
@@ -180,8 +182,10 @@ public final class MembershipOperations {
 
         private boolean shouldRetry(long triedNanos) {
             boolean elsewhere = code == AdminCode.ADMIN_CODE_NO_LEADER || code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
-            return (triedNanos < policy.timeout.toNanos() && (elsewhere || policy.retryableReasons.contains(reason)))
-                    || (triedNanos < BRIEF_RETRY_WINDOW_NANOS && BRIEFLY_RETRIED_REJECTIONS.contains(reason));
+            return (triedNanos < policy.timeout.toNanos()
+                            && (elsewhere || policy.retryableReasons.contains(lastRejectionReason)))
+                    || (triedNanos < BRIEF_RETRY_WINDOW_NANOS
+                            && BRIEFLY_RETRIED_REJECTIONS.contains(lastRejectionReason));
         }
     }
 
@@ -200,7 +204,7 @@ public final class MembershipOperations {
      * @param adminGiven whether the operator specified the replica's admin address, which is then verified
      * @param defaultPeer supplies the peer address to suggest if the operator passed an admin port as the peer address
      */
-    public static void add(
+    public static void addLearner(
             AdminClient admin, Group group, AddLearner learner, boolean adminGiven, Supplier<String> defaultPeer) {
         // Check that the right replica listens at the admin address, because the leader verifies only the peer address.
         if (adminGiven) {
@@ -213,7 +217,7 @@ public final class MembershipOperations {
         try {
             retrying.run(admin, group);
         } catch (CommandFailure e) {
-            if (!retrying.reason.equals("UNREACHABLE")) {
+            if (!retrying.lastRejectionReason.equals("UNREACHABLE")) {
                 throw e;
             }
             // The leader could not reach the peer address. Find out whether the operator passed an admin port by
@@ -251,7 +255,7 @@ public final class MembershipOperations {
      * Removes a replica from the broker group. If the replica is the leader, transfers leadership first so that sends
      * continue. Starts with a dry run of the removal, to avoid a needless transfer if the removal would be rejected.
      */
-    public static void remove(AdminClient admin, Group group, int id) {
+    public static void removeMember(AdminClient admin, Group group, int id) {
         boolean leads = new RetryingRequest<>(membershipChangeRequest(removalDryRun(id), ""), defaultRetry(admin))
                 .run(admin, group)
                 .filter(judged -> judged.getLeaderId() == id)
@@ -267,7 +271,7 @@ public final class MembershipOperations {
      * other reason for rejecting the removal is ignored, because it may disappear once a replacement replica is a
      * voter.
      */
-    public static void checkMember(AdminClient admin, Group group, int id) {
+    public static void requireMember(AdminClient admin, Group group, int id) {
         ChangeMembershipRequest request = removalDryRun(id);
         var check = new ChangeRequest<ChangeMembershipResponse>(
                 stub -> stub.changeMembership(request),
@@ -308,7 +312,7 @@ public final class MembershipOperations {
         } catch (CommandFailure e) {
             // Treat the rejection "the target is already the leader" as success. Otherwise a script that retries the
             // leadership transfer until it succeeds would never end.
-            if (!retrying.reason.equals(asked.alreadyDoneReason())) {
+            if (!retrying.lastRejectionReason.equals(asked.rejectionReasonIfAlreadyApplied())) {
                 throw e;
             }
         }
@@ -319,7 +323,7 @@ public final class MembershipOperations {
      *
      * @param progress receives the reason for waiting when it changes, at most once per second
      */
-    public static void promote(
+    public static void promoteLearner(
             AdminClient admin, Group group, int id, Duration wait, LongSupplier nanoClock, Consumer<String> progress) {
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setPromoteId(id).build();

@@ -77,16 +77,16 @@ public record RedriveDeadLetters(
         otherGroups.forEach(body.putArray("otherGroups")::add);
         List<String> notes = new ArrayList<>();
         if (retried > 0) {
-            notes.add("note: the destination of " + TextFormatting.number(retried) + " of these messages is "
+            notes.add("note: the destination of " + TextFormatting.formatNumber(retried) + " of these messages is "
                     + ResourceNames.RETRY_PREFIX + group + ", which only the remoting consumers of " + group + " read");
         }
         return new ChangeResult("DeadLettersRedriven", body, formatSummary(count, otherGroups), notes);
     }
 
     private String formatSummary(long count, Set<String> otherGroups) {
-        String summary =
-                (dryRun ? "dry run: would redrive " : "redrove ") + TextFormatting.count(count, "dead-letter message")
-                        + " of " + group + (onlyThisGroup ? ", to this consumer group only" : "");
+        String summary = (dryRun ? "dry run: would redrive " : "redrove ")
+                + TextFormatting.formatCount(count, "dead-letter message") + " of " + group
+                + (onlyThisGroup ? ", to this consumer group only" : "");
         if (otherGroups.isEmpty()) {
             return summary;
         }

@@ -26,7 +26,7 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
 
     private static final OutputFields<QueueRow> FIELDS = new OutputFields<QueueRow>()
             .columnAndJson("QUEUE", "queueId", row -> row.queue.getQueueId())
-            .columnAndJson("FROM", "from", row -> row.queue.getFromOffset(), ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("FROM", "from", row -> row.queue.getFromOffset(), ColumnLayout.PLAIN.withHideOrder(1))
             .columnAndJson("TO", "to", row -> row.queue.getToOffset())
             .columnAndJson("REDELIVERED", "again", row -> row.queue.getAgain())
             .columnAndJson("SKIPPED", "skipped", row -> row.queue.getSkipped())
@@ -34,7 +34,7 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
             .column(
                     "BROKER GROUP",
                     row -> row.hasMultipleBrokerGroups ? row.brokerGroup : "",
-                    ColumnLayout.SPARSE.dropOrder(2));
+                    ColumnLayout.SPARSE.withHideOrder(2));
 
     public static SeekGroupRequest.Builder skipOlderThan(Duration age) {
         return SeekGroupRequest.newBuilder()
@@ -72,9 +72,9 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
                 "%s: consumer group %s receives %s of %s again and skips %s",
                 request.getDryRun() ? "dry run, nothing was changed" : "done",
                 group,
-                TextFormatting.count(redelivered, "message"),
+                TextFormatting.formatCount(redelivered, "message"),
                 topic,
-                TextFormatting.count(skipped, "unread message"));
+                TextFormatting.formatCount(skipped, "unread message"));
         return new ChangeResult(
                 "ConsumerGroupSought",
                 body,

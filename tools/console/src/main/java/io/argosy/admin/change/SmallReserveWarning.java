@@ -13,7 +13,7 @@ final class SmallReserveWarning {
     private SmallReserveWarning() {}
 
     /** Returns the warning, or an empty list if the reserve is large enough or is 0, which means no reserve. */
-    static List<String> of(String topic, long reserveBytes) {
+    static List<String> warningsFor(String topic, long reserveBytes) {
         if (reserveBytes == 0 || reserveBytes >= (long) USEFUL_MEBIBYTES_MIN << 20) {
             return List.of();
         }

@@ -21,7 +21,7 @@ public record TransferLeadership(int targetId) implements ClusterChange {
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         Group group = AdminClient.requireSingleGroup(fanOut.groups(admin));
         MembershipOperations.transferLeadership(admin, group, targetId);
-        DescribeReplicaResponse status = admin.describe(group);
+        DescribeReplicaResponse status = admin.describeBrokerGroup(group);
         return new ChangeResult(
                 "LeadershipTransferred",
                 JsonDocuments.newObject().put("replicaId", status.getLeaderId()),

@@ -96,7 +96,7 @@ public record UndoDeletion(
         CommandFailure.rejectIfPresent(
                 !others.isEmpty() && !replace,
                 "the name is taken: another " + kind.label + " " + name
-                        + (kind == Kind.TOPIC ? " has " + messages(totalMessages(others)) : " exists")
+                        + (kind == Kind.TOPIC ? " has " + formatMessageCount(totalMessages(others)) : " exists")
                         + (groups.size() > 1 ? " in " + BrokerGroupFanOut.formatGroupNames(others) : "")
                         + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
                         + " --as NAME to restore under another name");
@@ -140,7 +140,7 @@ public record UndoDeletion(
         reportStillDeleted(fanOut, all, elsewhere);
         restored.forEach(part -> parts.remove(part.group()));
         if (!parts.isEmpty()) {
-            fanOut.markPartial();
+            fanOut.markResultPartial();
             reportRemainingSteps(
                     fanOut, parts.keySet().stream().map(Group::name).collect(Collectors.joining(",")));
         }
@@ -317,7 +317,7 @@ public record UndoDeletion(
         StringBuilder text = new StringBuilder(kind.label + " " + name + " was restored");
         if (kind == Kind.TOPIC) {
             body.put("messages", messages);
-            text.append(" with ").append(messages(messages));
+            text.append(" with ").append(formatMessageCount(messages));
         }
         if (!progress.isEmpty()) {
             text.append(kind == Kind.TOPIC ? " and the offsets of " : " with its offsets in ")
@@ -328,7 +328,7 @@ public record UndoDeletion(
             text.append(System.lineSeparator())
                     .append(
                             kind == Kind.TOPIC
-                                    ? "to restore the replaced topic, with " + messages(others) + ": "
+                                    ? "to restore the replaced topic, with " + formatMessageCount(others) + ": "
                                     : "to restore the replaced consumer group: ")
                     .append(kind.undeleteCommand("--as=" + ShellQuoting.quote(name + "-new"), name));
         }
@@ -347,7 +347,7 @@ public record UndoDeletion(
                         .anyMatch(part -> part.response().response().getMoreWaiting());
                 text.append(System.lineSeparator())
                         .append(more ? "at least " : "")
-                        .append(TextFormatting.count(open, "open transaction"))
+                        .append(TextFormatting.formatCount(open, "open transaction"))
                         .append(": producers of " + originalName
                                 + " receive no status checks under the new name. List the transactions with 'argosy txn list', and"
                                 + " resolve each with 'argosy txn commit' or 'argosy txn rollback'");
@@ -356,8 +356,8 @@ public record UndoDeletion(
         return new ChangeResult(kind.jsonName + "Undeleted", body, text.toString(), notes);
     }
 
-    private static String messages(long number) {
-        return TextFormatting.count(number, "message");
+    private static String formatMessageCount(long number) {
+        return TextFormatting.formatCount(number, "message");
     }
 
     private static long totalMessages(List<GroupResult<ConflictingResource>> others) {

@@ -5,7 +5,7 @@ package io.argosy.admin.format;
  * Values that users copy, such as names, IDs and handles, are never wrapped.
  *
  * @param position the 0-based position in the table, or negative to keep the declaration order
- * @param dropOrder the order in which columns are dropped, starting with 1; 0 for a column that is always shown
+ * @param hideOrderWhenTooWide the order in which columns are dropped, starting with 1; 0 for a column that is always shown
  * @param wrappable whether the cells may be wrapped
  * @param overflowsToOwnLine whether the cell moves to its own line below the row if the table is too wide
  * @param hiddenIfEmpty whether the column is hidden if all its cells are empty
@@ -14,7 +14,7 @@ package io.argosy.admin.format;
  */
 public record ColumnLayout(
         int position,
-        int dropOrder,
+        int hideOrderWhenTooWide,
         boolean wrappable,
         boolean overflowsToOwnLine,
         boolean hiddenIfEmpty,
@@ -30,18 +30,21 @@ public record ColumnLayout(
     public static final ColumnLayout NAME = new ColumnLayout(-1, 0, false, false, false, "", true);
 
     public ColumnLayout atPosition(int index) {
-        return new ColumnLayout(index, dropOrder, wrappable, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
+        return new ColumnLayout(
+                index, hideOrderWhenTooWide, wrappable, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
     }
 
-    public ColumnLayout dropOrder(int turn) {
+    public ColumnLayout withHideOrder(int turn) {
         return new ColumnLayout(position, turn, wrappable, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout wrapped() {
-        return new ColumnLayout(position, dropOrder, true, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
+        return new ColumnLayout(
+                position, hideOrderWhenTooWide, true, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout withPlaceholder(String cell) {
-        return new ColumnLayout(position, dropOrder, wrappable, overflowsToOwnLine, hiddenIfEmpty, cell, name);
+        return new ColumnLayout(
+                position, hideOrderWhenTooWide, wrappable, overflowsToOwnLine, hiddenIfEmpty, cell, name);
     }
 }

@@ -10,8 +10,9 @@ import java.util.Locale;
 /** Formats times in the local time zone, with the date only if it is not today. */
 public final class LocalTimeFormat {
 
-    private static final DateTimeFormatter TODAY = DateTimeFormatter.ofPattern("HH:mm", Locale.ROOT);
-    private static final DateTimeFormatter OTHER_DAY = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT);
+    private static final DateTimeFormatter TODAY_FORMATTER = DateTimeFormatter.ofPattern("HH:mm", Locale.ROOT);
+    private static final DateTimeFormatter OTHER_DAY_FORMATTER =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT);
 
     private LocalTimeFormat() {}
 
@@ -21,6 +22,6 @@ public final class LocalTimeFormat {
 
     public static String format(Instant time, LocalDate today, ZoneId zone) {
         LocalDateTime local = LocalDateTime.ofInstant(time, zone);
-        return (local.toLocalDate().equals(today) ? TODAY : OTHER_DAY).format(local);
+        return (local.toLocalDate().equals(today) ? TODAY_FORMATTER : OTHER_DAY_FORMATTER).format(local);
     }
 }

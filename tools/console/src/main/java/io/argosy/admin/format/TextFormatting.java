@@ -11,13 +11,13 @@ public final class TextFormatting {
     private TextFormatting() {}
 
     /** Formats a count with its noun, such as "1 message" or "5,000 messages". */
-    public static String count(long value, String noun) {
-        return number(value) + " " + noun + (value == 1 ? "" : "s");
+    public static String formatCount(long value, String noun) {
+        return formatNumber(value) + " " + noun + (value == 1 ? "" : "s");
     }
 
     /** Formats a count as the subject of a passive sentence, such as "1 message was" or "5,000 messages were". */
-    public static String countWithVerb(long value, String noun) {
-        return count(value, noun) + (value == 1 ? " was" : " were");
+    public static String formatCountWithWasOrWere(long value, String noun) {
+        return formatCount(value, noun) + (value == 1 ? " was" : " were");
     }
 
     /** Like {@code String.format}, but independent of the user's locale. */
@@ -26,7 +26,7 @@ public final class TextFormatting {
         return String.format(Locale.ROOT, format, values);
     }
 
-    public static String number(long value) {
+    public static String formatNumber(long value) {
         return format("%,d", value);
     }
 
@@ -41,9 +41,11 @@ public final class TextFormatting {
     /** Formats a time span, rounded to seconds, minutes or hours. */
     public static String formatTimeSpan(double seconds) {
         if (seconds >= 7_200) {
-            return count(Math.round(seconds / 3_600), "hour");
+            return formatCount(Math.round(seconds / 3_600), "hour");
         }
-        return seconds >= 120 ? count(Math.round(seconds / 60), "minute") : count(Math.round(seconds), "second");
+        return seconds >= 120
+                ? formatCount(Math.round(seconds / 60), "minute")
+                : formatCount(Math.round(seconds), "second");
     }
 
     /** Formats a rate, such as "30 messages per second" or "one message every 20 seconds". */
@@ -54,11 +56,11 @@ public final class TextFormatting {
     }
 
     public static String formatRate(double perSecond) {
-        return perSecond > 0 && perSecond < 10 ? format("%.1f", perSecond) : number(Math.round(perSecond));
+        return perSecond > 0 && perSecond < 10 ? format("%.1f", perSecond) : formatNumber(Math.round(perSecond));
     }
 
     /** Quotes names as the last arguments of a shell command, after {@code --} if a name starts with a dash. */
-    public static String trailingArgs(String... names) {
+    public static String quoteTrailingShellArgs(String... names) {
         StringBuilder words = new StringBuilder();
         boolean dash = false;
         for (String name : names) {

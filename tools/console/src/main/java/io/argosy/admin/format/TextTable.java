@@ -71,12 +71,12 @@ public final class TextTable {
      *
      * @param columnsMax the maximum width; columns are dropped or wrapped to fit, as their headings specify
      */
-    public static String of(List<Heading> headings, List<List<String>> rows, int columnsMax) {
+    public static String render(List<Heading> headings, List<List<String>> rows, int columnsMax) {
         TextTable table = new TextTable(headings, rows, columnsMax);
         table.fitToWidth();
         StringBuilder text = new StringBuilder();
-        table.print(headings.stream().map(Heading::title).toList(), text);
-        rows.forEach(row -> table.print(row, text));
+        table.appendRow(headings.stream().map(Heading::title).toList(), text);
+        rows.forEach(row -> table.appendRow(row, text));
         return text.toString();
     }
 
@@ -88,9 +88,9 @@ public final class TextTable {
             overflowColumn.ifPresent(columns::remove);
         }
         columns.stream()
-                .filter(column -> column.heading.layout().dropOrder() > 0)
+                .filter(column -> column.heading.layout().hideOrderWhenTooWide() > 0)
                 .sorted(Comparator.comparingInt(
-                        column -> column.heading.layout().dropOrder()))
+                        column -> column.heading.layout().hideOrderWhenTooWide()))
                 .toList()
                 .forEach(column -> {
                     if (isTooWide()) {
@@ -124,7 +124,7 @@ public final class TextTable {
         }
     }
 
-    private void print(List<String> row, StringBuilder text) {
+    private void appendRow(List<String> row, StringBuilder text) {
         List<List<String>> cells = new ArrayList<>();
         int lines = 1;
         for (Column column : columns) {

@@ -20,11 +20,11 @@ public final class TimeArgumentParser {
     private TimeArgumentParser() {}
 
     /** Parses a time in any accepted format, or returns empty if the text is invalid. */
-    public static Optional<Instant> of(String text) {
-        return of(text, Instant.now(), ZoneId.systemDefault());
+    public static Optional<Instant> tryParse(String text) {
+        return tryParse(text, Instant.now(), ZoneId.systemDefault());
     }
 
-    public static Optional<Instant> of(String text, Instant now, ZoneId zone) {
+    public static Optional<Instant> tryParse(String text, Instant now, ZoneId zone) {
         LocalDate today = LocalDate.ofInstant(now, zone);
         if (text.equals("today")) {
             return Optional.of(today.atStartOfDay(zone).toInstant());

@@ -14,11 +14,11 @@ public final class AdvertisedAddressCheck {
 
     private AdvertisedAddressCheck() {}
 
-    public static List<HealthIssue> issues(List<ObservedReplica> observed) {
+    public static List<HealthIssue> findIssues(List<ObservedReplica> observed) {
         List<ObservedReplica> open = observed.stream()
                 .filter(replica -> acceptsClients(replica, observed))
                 .toList();
-        return ParallelRequests.start(open, AdvertisedAddressCheck::issue).stream()
+        return ParallelRequests.start(open, AdvertisedAddressCheck::probeClientAddress).stream()
                 .flatMap(response -> response.get().stream())
                 .toList();
     }
@@ -38,7 +38,7 @@ public final class AdvertisedAddressCheck {
                         .orElse(true);
     }
 
-    private static Optional<HealthIssue> issue(ObservedReplica observed) {
+    private static Optional<HealthIssue> probeClientAddress(ObservedReplica observed) {
         String address = observed.replica().clientAddress();
         return ConnectionFailureProbe.unreachableReason(address)
                 .map(reason -> new HealthIssue(

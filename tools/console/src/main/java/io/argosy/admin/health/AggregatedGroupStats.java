@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * The statistics of a consumer group, aggregated over all broker groups.
  *
  * @param hasStats whether all broker groups reported statistics
- * @param counters the cumulative message counts by broker group and topic; empty unless {@code hasStats}
+ * @param cumulativeMessageCounts the cumulative message counts by broker group and topic; empty unless {@code hasStats}
  * @param totalBacklog the backlog in all topics
  * @param subscribedBacklog the backlog in the topics that are not in {@code abandonedTopics}
  * @param abandonedTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
@@ -31,12 +31,12 @@ import java.util.stream.Collectors;
  * @param retries the pending retries of remoting consumers, from all topics; empty if unknown
  * @param offlineFilterBacklogByTopic the number of undelivered messages in each topic where some filter is used only by offline
  *     consumers
- * @param conflicts the conflicting subscriptions or client IDs among consumers that use RocketMQ's remoting protocol
+ * @param memberConflicts the conflicting subscriptions or client IDs among consumers that use RocketMQ's remoting protocol
  */
 public record AggregatedGroupStats(
         boolean hasStats,
         Optional<PausedGroup> pause,
-        Map<String, MessageCounts> counters,
+        Map<String, MessageCounts> cumulativeMessageCounts,
         Backlog totalBacklog,
         Backlog subscribedBacklog,
         Map<String, Backlog> abandonedTopics,
@@ -46,7 +46,7 @@ public record AggregatedGroupStats(
         Map<String, Long> offlineFilterBacklogByTopic,
         int clientCount,
         List<RefusedFilter> rejectedFilters,
-        List<MemberConflict> conflicts) {
+        List<MemberConflict> memberConflicts) {
 
     /**
      * The age in seconds that a message must reach before it is reported as waiting for an offline consumer. A younger
@@ -65,7 +65,7 @@ public record AggregatedGroupStats(
     public record MessageCounts(String topic, long consumed, long arrived) {
 
         public static MessageCounts of(TopicLag part) {
-            GroupTopicFigures figures = part.figures();
+            GroupTopicFigures figures = part.stats();
             return new MessageCounts(
                     figures.getTopic(),
                     figures.getDone() - figures.getDeletedUnread(),
@@ -89,8 +89,7 @@ public record AggregatedGroupStats(
             return parts.stream()
                     .flatMap(part -> part
                             .allDeliveriesFailingSince()
-                            .map(since ->
-                                    new FailureBackoff(since, part.figures().getAllFailRefused()))
+                            .map(since -> new FailureBackoff(since, part.stats().getAllFailRefused()))
                             .stream())
                     .min(Comparator.comparing(FailureBackoff::since));
         }
@@ -122,7 +121,7 @@ public record AggregatedGroupStats(
     /** Aggregates a consumer group's statistics over all broker groups, counting only the given topic. */
     public static AggregatedGroupStats forTopic(List<GroupStatsSample> rows, String topic) {
         List<GroupStatsSample> reading = rows.stream()
-                .filter(row -> row.group().figures().isEmpty()
+                .filter(row -> row.group().statistics().isEmpty()
                         || row.figures().getTopicsList().contains(topic))
                 .toList();
         boolean separate = reading.stream()
@@ -144,9 +143,9 @@ public record AggregatedGroupStats(
         List<TopicLag> subscribed = new ArrayList<>();
         List<TopicLag> topics =
                 rows.stream().flatMap(row -> row.lagByTopic().stream()).toList();
-        groupBy(topics, part -> part.figures().getTopic()).forEach((topic, parts) -> {
+        groupBy(topics, part -> part.stats().getTopic()).forEach((topic, parts) -> {
             Backlog unread = Backlog.of(parts);
-            boolean isRead = parts.stream().anyMatch(part -> part.figures().getSubscribed());
+            boolean isRead = parts.stream().anyMatch(part -> part.stats().getSubscribed());
             if (clients > 0 && !isRead && unread.lag > 0) {
                 left.put(topic, unread);
                 return;
@@ -167,11 +166,11 @@ public record AggregatedGroupStats(
         rows.stream().filter(row -> row.lagByTopic().isEmpty()).forEach(row -> subscribed.add(row.totalLag()));
         boolean hasStats = exact
                 && !rows.isEmpty()
-                && rows.stream().allMatch(row -> row.group().figures().isPresent());
+                && rows.stream().allMatch(row -> row.group().statistics().isPresent());
         return new AggregatedGroupStats(
                 hasStats,
                 rows.stream().flatMap(row -> row.group().pause().stream()).findFirst(),
-                hasStats ? counters(rows) : Map.of(),
+                hasStats ? cumulativeMessageCountsOf(rows) : Map.of(),
                 Backlog.of(rows.stream().map(GroupStatsSample::totalLag).toList()),
                 Backlog.of(subscribed),
                 left,
@@ -211,13 +210,13 @@ public record AggregatedGroupStats(
         return rows.stream().flatMap(row -> items.apply(row.figures()).stream()).toList();
     }
 
-    private static Map<String, MessageCounts> counters(List<GroupStatsSample> rows) {
+    private static Map<String, MessageCounts> cumulativeMessageCountsOf(List<GroupStatsSample> rows) {
         Map<String, MessageCounts> counters = new LinkedHashMap<>();
         for (GroupStatsSample row : rows) {
             List<TopicLag> topics = row.lagByTopic();
             for (TopicLag part :
-                    !topics.isEmpty() && topics.get(0).figures().hasDone() ? topics : List.of(row.totalLag())) {
-                counters.put(row.brokerGroup() + " " + part.figures().getTopic(), MessageCounts.of(part));
+                    !topics.isEmpty() && topics.get(0).stats().hasDone() ? topics : List.of(row.totalLag())) {
+                counters.put(row.brokerGroup() + " " + part.stats().getTopic(), MessageCounts.of(part));
             }
         }
         return counters;
@@ -236,6 +235,6 @@ public record AggregatedGroupStats(
     }
 
     private static long sum(List<TopicLag> parts, ToLongFunction<GroupTopicFigures> figure) {
-        return parts.stream().map(TopicLag::figures).mapToLong(figure).sum();
+        return parts.stream().map(TopicLag::stats).mapToLong(figure).sum();
     }
 }

@@ -18,18 +18,18 @@ final class BackupIssues {
     private BackupIssues() {}
 
     /** @param responses the statuses of the replicas of the broker group */
-    static List<HealthIssue> of(String group, List<DescribeReplicaResponse> responses) {
+    static List<HealthIssue> findIssues(String group, List<DescribeReplicaResponse> responses) {
         // Use the backup status that the leader reports, because it is the most complete. Without a leader, use a
         // follower's status, which still shows gaps in the backup and a planned switch to a standby cluster.
         return responses.stream()
                 .max(Comparator.comparingLong(DescribeReplicaResponse::getTerm)
                         .thenComparing(status -> status.getLeaderId() == status.getReplicaId())
                         .thenComparingLong(DescribeReplicaResponse::getAppliedIndex))
-                .map(status -> of(group, status.getBackup()))
+                .map(status -> findIssues(group, status.getBackup()))
                 .orElse(List.of());
     }
 
-    private static List<HealthIssue> of(String group, BackupInfo backup) {
+    private static List<HealthIssue> findIssues(String group, BackupInfo backup) {
         List<HealthIssue> issues = new ArrayList<>();
         String subject = "the backup of broker group " + group;
         fenceReason(backup.getState())

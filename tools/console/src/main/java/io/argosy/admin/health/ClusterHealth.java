@@ -40,7 +40,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
             issues.add(new HealthIssue(
                     HealthIssueKind.NO_BROKER, "", MissingTopicErrors.NO_GROUP_TEXT + MissingTopicErrors.FIX_HINT));
         }
-        cluster.groups().forEach(group -> issues.addAll(of(group, observed)));
+        cluster.groups().forEach(group -> issues.addAll(findBrokerGroupIssues(group, observed)));
         observed.stream()
                 .flatMap(replica -> replica.status().stream())
                 .flatMap(status -> status.getCopiesList().stream())
@@ -111,7 +111,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         return notes;
     }
 
-    private static List<HealthIssue> of(Group group, List<ObservedReplica> observed) {
+    private static List<HealthIssue> findBrokerGroupIssues(Group group, List<ObservedReplica> observed) {
         List<ObservedReplica> replicas = observed.stream()
                 .filter(replica -> replica.group().equals(group))
                 .toList();
@@ -122,18 +122,18 @@ public record ClusterHealth(List<HealthIssue> issues) {
                     "broker group " + group.name() + " has no leader, and none of its replicas responds: start "
                             + replicas.stream().map(ObservedReplica::name).collect(Collectors.joining(", "))
                             + ". Error from " + replicas.get(0).name() + ": "
-                            + replicas.get(0).problem()));
+                            + replicas.get(0).queryError()));
         }
         List<HealthIssue> issues = new ArrayList<>();
         noLeaderProblem(group, observed)
                 .ifPresent(line -> issues.add(new HealthIssue(HealthIssueKind.NO_LEADER, group.name(), line)));
         for (ObservedReplica replica : replicas) {
             unreachableIssue(replica, observed).ifPresent(issues::add);
-            replica.status().ifPresent(status -> issues.addAll(of(replica, status, observed)));
+            replica.status().ifPresent(status -> issues.addAll(findBrokerGroupIssues(replica, status, observed)));
         }
-        List<DescribeReplicaResponse> responses = ObservedReplica.responses(group, observed);
-        issues.addAll(UnreadRetentionIssues.of(responses));
-        issues.addAll(BackupIssues.of(group.name(), responses));
+        List<DescribeReplicaResponse> responses = ObservedReplica.statusResponsesOf(group, observed);
+        issues.addAll(UnreadRetentionIssues.findIssues(responses));
+        issues.addAll(BackupIssues.findIssues(group.name(), responses));
         int changes = responses.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()
@@ -198,14 +198,15 @@ public record ClusterHealth(List<HealthIssue> issues) {
     /** Returns the issue for a replica that does not respond to its leader, to this command, or to both. */
     private static Optional<HealthIssue> unreachableIssue(ObservedReplica replica, List<ObservedReplica> observed) {
 
-        if (replica.problem().startsWith(ClusterSecretCheck.MISMATCH_TEXT)) {
-            return Optional.of(replica.issue(HealthIssueKind.SECRETS_DIFFER, ": " + replica.problem()));
+        if (replica.queryError().startsWith(ClusterSecretCheck.MISMATCH_TEXT)) {
+            return Optional.of(replica.newHealthIssue(HealthIssueKind.SECRETS_DIFFER, ": " + replica.queryError()));
         }
         Optional<StoppedReplica> stopped = replica.status().isPresent()
                 ? Optional.empty()
-                : stopReason(replica.replica().replicaId(), ObservedReplica.responses(replica.group(), observed));
+                : stopReason(
+                        replica.replica().replicaId(), ObservedReplica.statusResponsesOf(replica.group(), observed));
         if (stopped.isPresent()) {
-            return Optional.of(replica.issue(
+            return Optional.of(replica.newHealthIssue(
                     HealthIssueKind.REPLICA_DOWN,
                     " shut itself down "
                             + TextFormatting.formatTimeSpan(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
@@ -218,9 +219,9 @@ public record ClusterHealth(List<HealthIssue> issues) {
         }
         HealthIssueKind kind =
                 replica.isDown(observed) ? HealthIssueKind.REPLICA_DOWN : HealthIssueKind.REPLICA_UNASKED;
-        return replica.problem().isEmpty()
+        return replica.queryError().isEmpty()
                 ? Optional.empty()
-                : Optional.of(replica.issue(kind, ": " + replica.problem()));
+                : Optional.of(replica.newHealthIssue(kind, ": " + replica.queryError()));
     }
 
     private static HealthIssue unresponsiveIssue(
@@ -250,32 +251,33 @@ public record ClusterHealth(List<HealthIssue> issues) {
                 figures.put("runs", observed.status().isPresent()));
     }
 
-    private static List<HealthIssue> of(
+    private static List<HealthIssue> findBrokerGroupIssues(
             ObservedReplica replica, DescribeReplicaResponse status, List<ObservedReplica> observed) {
         if (replica.hasLostData(observed)) {
-            return List.of(replica.issue(
+            return List.of(replica.newHealthIssue(
                     HealthIssueKind.DATA_LOST,
                     " has lost its data: its data directory was emptied or its disk was replaced. Its ID"
                             + " cannot be reused. Start a replica with a new ID N, then run 'argosy raft replace --replica "
                             + replica.replica().replicaId() + " --with N --peer HOST:PORT'"));
         }
-        List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(replica, status).issues(observed));
+        List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(replica, status).findIssues(observed));
         if (!status.getKeptOut().isEmpty()) {
-            issues.add(replica.issue(
+            issues.add(replica.newHealthIssue(
                     HealthIssueKind.NAME_TAKEN, " is rejected by the other replicas: " + status.getKeptOut()));
         }
         if (status.getDiskState().equals("FULL")) {
-            issues.add(replica.issue(
+            issues.add(replica.newHealthIssue(
                     HealthIssueKind.NO_ROOM,
                     " rejects new messages for all topics: " + diskFullReason(status)
                             + " It recovers automatically once there is free space"));
         }
-        clockSkewProblem(status).ifPresent(text -> issues.add(replica.issue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
+        clockSkewProblem(status)
+                .ifPresent(text -> issues.add(replica.newHealthIssue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
         if (status.getDamageCount() > 0) {
-            issues.add(replica.issue(HealthIssueKind.DAMAGE, " " + corruptionSummary(status)));
+            issues.add(replica.newHealthIssue(HealthIssueKind.DAMAGE, " " + corruptionSummary(status)));
         }
         catchUpText(replica, status, observed)
-                .ifPresent(text -> issues.add(replica.issue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
+                .ifPresent(text -> issues.add(replica.newHealthIssue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
         return issues;
     }
 
@@ -349,7 +351,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
      * name servers, which learn of a lost leader late.
      */
     private static Optional<String> noLeaderProblem(Group group, List<ObservedReplica> observed) {
-        List<DescribeReplicaResponse> responses = ObservedReplica.responses(group, observed);
+        List<DescribeReplicaResponse> responses = ObservedReplica.statusResponsesOf(group, observed);
         String has = "broker group " + group.name() + " has ";
         if (responses.stream().allMatch(status -> status.getLeaderId() == 0)) {
             Optional<String> lacks = NoLeaderDiagnosis.mostReliableStatus(responses)

@@ -17,7 +17,7 @@ public final class ConsumerConflictIssues {
     private ConsumerConflictIssues() {}
 
     /** Returns empty for an unknown kind of conflict, which a newer broker may report. */
-    public static Optional<HealthIssue> of(String group, MemberConflict conflict) {
+    public static Optional<HealthIssue> issueFor(String group, MemberConflict conflict) {
         String topic = conflict.getTopic();
         String client = conflict.getClientId();
         String detail = conflict.getDetail();

@@ -102,8 +102,8 @@ public enum ConsumerGroupHealth {
         if (!stats.rejectedFilters().isEmpty()) {
             return REFUSED_FILTER;
         }
-        if (stats.conflicts().stream()
-                .flatMap(conflict -> ConsumerConflictIssues.of("", conflict).stream())
+        if (stats.memberConflicts().stream()
+                .flatMap(conflict -> ConsumerConflictIssues.issueFor("", conflict).stream())
                 .anyMatch(issue -> issue.kind().severity() == HealthIssueKind.Severity.WRONG)) {
             return CONFLICT;
         }

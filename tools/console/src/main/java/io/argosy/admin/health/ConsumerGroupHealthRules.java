@@ -1,11 +1,11 @@
 package io.argosy.admin.health;
 
-import static io.argosy.admin.format.TextFormatting.count;
+import static io.argosy.admin.format.TextFormatting.formatCount;
 import static io.argosy.admin.format.TextFormatting.formatMessageRate;
+import static io.argosy.admin.format.TextFormatting.formatNumber;
 import static io.argosy.admin.format.TextFormatting.formatRate;
 import static io.argosy.admin.format.TextFormatting.formatTimeSpan;
-import static io.argosy.admin.format.TextFormatting.number;
-import static io.argosy.admin.format.TextFormatting.trailingArgs;
+import static io.argosy.admin.format.TextFormatting.quoteTrailingShellArgs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.JsonDocuments;
@@ -46,7 +46,7 @@ public final class ConsumerGroupHealthRules {
     }
 
     /** Returns the issues of all given consumer groups and dead-letter queues, largest backlog first. */
-    public static List<HealthIssue> of(List<GroupMeasurements> groups, List<DeadLetterTotals> deadLetters) {
+    public static List<HealthIssue> findIssues(List<GroupMeasurements> groups, List<DeadLetterTotals> deadLetters) {
         return Stream.concat(
                         groups.stream()
                                 .sorted(Comparator.comparingLong(GroupMeasurements::lag)
@@ -75,7 +75,7 @@ public final class ConsumerGroupHealthRules {
                 .filter(issue -> issue.details().path("group").asText().equals(measurements.name()))
                 .forEach(all::add);
         var own = deadLetters.stream().filter(totals -> totals.group().equals(measurements.name()));
-        all.addAll(of(List.of(), own.toList()));
+        all.addAll(findIssues(List.of(), own.toList()));
         return all.isEmpty()
                 ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", issueDetails()))
                 : all;
@@ -83,7 +83,7 @@ public final class ConsumerGroupHealthRules {
 
     private List<HealthIssue> allIssues() {
         List<HealthIssue> issues = new ArrayList<>();
-        stateIssue().ifPresent(issues::add);
+        issueForHealthState().ifPresent(issues::add);
         stats.backoffByTopic().forEach((topic, backoff) -> issues.add(backoffIssue(topic, backoff)));
         // Also take rejected filters from the consumer group's description, because older brokers omit them from its
         // statistics.
@@ -93,13 +93,13 @@ public final class ConsumerGroupHealthRules {
                 .map(this::rejectedFilterIssue)
                 .distinct()
                 .forEach(issues::add);
-        stats.conflicts()
-                .forEach(conflict ->
-                        ConsumerConflictIssues.of(measurements.name(), conflict).ifPresent(issues::add));
-        retryDetails(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
+        stats.memberConflicts()
+                .forEach(conflict -> ConsumerConflictIssues.issueFor(measurements.name(), conflict)
+                        .ifPresent(issues::add));
+        excludeTopicsInBackoff(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
                 .limit(FAILURES_SHOWN_MAX)
                 .forEach(counted -> issues.add(failureReasonIssue(counted)));
-        retryDetails(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
+        excludeTopicsInBackoff(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
                 .limit(FAILURES_SHOWN_MAX)
                 .forEach(message -> issues.add(failingMessagesIssue(message)));
         if (measurements.description().stream()
@@ -130,7 +130,8 @@ public final class ConsumerGroupHealthRules {
     }
 
     /** Returns details of retried messages, except for topics in backoff, which get their own issue. */
-    private <T> Stream<T> retryDetails(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
+    private <T> Stream<T> excludeTopicsInBackoff(
+            Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
         return itemsOfGroupDescription(list)
                 .filter(each -> !stats.backoffByTopic().containsKey(topic.apply(each)));
     }
@@ -155,9 +156,10 @@ public final class ConsumerGroupHealthRules {
                                 : " Also check whether processing exceeds the invisible duration.")
                         + " If the messages themselves are bad, move each to the dead-letter queue with"
                         + " 'argosy dlq move', or turn off the backoff with"
-                        + " 'argosy group alter --if-all-fail continue " + trailingArgs(measurements.name()) + "'."
+                        + " 'argosy group alter --if-all-fail continue " + quoteTrailingShellArgs(measurements.name())
+                        + "'."
                         + " If the outage may outlast the retention period, extend it:"
-                        + " argosy topic alter --retention DURATION " + trailingArgs(topic),
+                        + " argosy topic alter --retention DURATION " + quoteTrailingShellArgs(topic),
                 issueDetails()
                         .put("topic", topic)
                         .put("since", since)
@@ -165,8 +167,8 @@ public final class ConsumerGroupHealthRules {
                         .put("failure", failure));
     }
 
-    private Optional<HealthIssue> stateIssue() {
-        return switch (measurements.state()) {
+    private Optional<HealthIssue> issueForHealthState() {
+        return switch (measurements.healthState()) {
             case UNKNOWN, KEEPS, ALL_FAIL, REFUSED_FILTER, CONFLICT, FAILING, ABSENT_FILTER, LEFT_TOPIC ->
                 Optional.empty();
             case PAUSED -> stats.pause().map(this::pausedIssue);
@@ -185,7 +187,7 @@ public final class ConsumerGroupHealthRules {
     /** Builds a health issue whose description starts with the consumer group's lag. */
     private HealthIssue lagIssue(HealthIssueKind kind, String description, String next, ObjectNode details) {
         Backlog backlog = stats.subscribedBacklog();
-        String text = "The lag is " + count(backlog.lag(), "message") + ", and the oldest is "
+        String text = "The lag is " + formatCount(backlog.lag(), "message") + ", and the oldest is "
                 + formatTimeSpan(backlog.oldestAgeSeconds()) + " old."
                 + (description.isEmpty() ? "" : " " + description);
         details.put("lag", backlog.lag()).put("lagSeconds", backlog.oldestAgeSeconds());
@@ -193,7 +195,7 @@ public final class ConsumerGroupHealthRules {
                 .consumerHoldingMostBacklog()
                 .map(holder -> issue(
                         kind,
-                        text + " Consumer " + holder.clientId() + " holds " + count(holder.messages(), "message")
+                        text + " Consumer " + holder.clientId() + " holds " + formatCount(holder.messages(), "message")
                                 + ", which other consumers cannot receive.",
                         "Lower that consumer's prefetch limit and restart it (Argosy Java client: cache; RocketMQ:"
                                 + " setMaxCacheMessageCount). " + next,
@@ -207,15 +209,15 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.PAUSED,
                 "The consumer group is paused until " + until
                         + (pause.getReason().isEmpty() ? "." : ": " + pause.getReason() + "."),
-                "To resume now: argosy group resume " + trailingArgs(measurements.name()),
+                "To resume now: argosy group resume " + quoteTrailingShellArgs(measurements.name()),
                 issueDetails().put("until", until).put("reason", pause.getReason()));
     }
 
     private HealthIssue noConsumerIssue() {
         ObjectNode details = issueDetails();
         String left = "";
-        if (!measurements.disconnected().isEmpty()) {
-            DisconnectedConsumer last = measurements.disconnected().get(0);
+        if (!measurements.disconnectedConsumers().isEmpty()) {
+            DisconnectedConsumer last = measurements.disconnectedConsumers().get(0);
             details.put("client", last.clientId())
                     .put("at", last.disconnectedAt().toString());
             left = " The last consumer, " + last.clientId() + ", disconnected at " + formatDisconnectTime(last) + ".";
@@ -224,7 +226,7 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.NO_CONSUMER,
                 "No consumer is connected." + left,
                 "Start a consumer. If the consumer group is no longer needed, delete it: argosy group delete "
-                        + trailingArgs(measurements.name()),
+                        + quoteTrailingShellArgs(measurements.name()),
                 details);
     }
 
@@ -236,14 +238,14 @@ public final class ConsumerGroupHealthRules {
 
     private HealthIssue growingLagIssue() {
         // Count only consumers that timed out. Those that closed normally were usually replaced in a deployment.
-        List<DisconnectedConsumer> lost = measurements.disconnected().stream()
+        List<DisconnectedConsumer> lost = measurements.disconnectedConsumers().stream()
                 .filter(DisconnectedConsumer::timedOut)
                 .toList();
         ObjectNode details = rateDetails().put("clients", stats.clientCount()).put("left", lost.size());
-        String rates =
-                count(stats.clientCount(), "consumer") + (stats.clientCount() == 1 ? " acknowledges " : " acknowledge ")
-                        + formatMessageRate(measurements.consumeRate().orElse(0)) + ", and producers send "
-                        + formatRate(measurements.arrivalRate().orElse(0)) + " per second.";
+        String rates = formatCount(stats.clientCount(), "consumer")
+                + (stats.clientCount() == 1 ? " acknowledges " : " acknowledge ")
+                + formatMessageRate(measurements.consumeRate().orElse(0)) + ", and producers send "
+                + formatRate(measurements.arrivalRate().orElse(0)) + " per second.";
         if (lost.isEmpty()) {
             return lagIssue(
                     HealthIssueKind.GROWS,
@@ -254,7 +256,7 @@ public final class ConsumerGroupHealthRules {
         DisconnectedConsumer last = lost.get(0);
         return lagIssue(
                 HealthIssueKind.FEWER,
-                count(lost.size(), "consumer") + " timed out in the last hour, most recently at "
+                formatCount(lost.size(), "consumer") + " timed out in the last hour, most recently at "
                         + formatDisconnectTime(last) + ". " + rates,
                 "Find out why "
                         + lost.stream()
@@ -268,8 +270,8 @@ public final class ConsumerGroupHealthRules {
         long inFlight = stats.subscribedBacklog().inFlight();
         return lagIssue(
                 HealthIssueKind.STANDS,
-                "Consumers are connected but are not acknowledging messages. They have " + count(inFlight, "message")
-                        + " in flight.",
+                "Consumers are connected but are not acknowledging messages. They have "
+                        + formatCount(inFlight, "message") + " in flight.",
                 inFlight > 0
                         ? "Check the application logs."
                         : "Check whether their filters match any messages in these topics.",
@@ -295,7 +297,8 @@ public final class ConsumerGroupHealthRules {
             return lagIssue(
                     HealthIssueKind.LATE,
                     "",
-                    "To measure the consumption rate: argosy group explain " + trailingArgs(measurements.name()),
+                    "To measure the consumption rate: argosy group explain "
+                            + quoteTrailingShellArgs(measurements.name()),
                     issueDetails().putNull("taking").put("seconds", 0));
         }
         double taking = measurements.consumeRate().getAsDouble();
@@ -313,7 +316,7 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.LATE,
                 "No message was acknowledged during the " + seconds + " s measurement.",
                 "Each message may take long to process. To measure for longer: argosy group explain --for 1m "
-                        + trailingArgs(measurements.name()),
+                        + quoteTrailingShellArgs(measurements.name()),
                 details);
     }
 
@@ -321,9 +324,9 @@ public final class ConsumerGroupHealthRules {
         return issue(
                 HealthIssueKind.LEFT_TOPIC,
                 "No consumer subscribes to " + topic + " any longer. The lag on that topic is "
-                        + count(unread.lag(), "message") + ".",
+                        + formatCount(unread.lag(), "message") + ".",
                 "Start a consumer for the topic, or remove the offsets for it: argosy group forget "
-                        + trailingArgs(measurements.name(), topic),
+                        + quoteTrailingShellArgs(measurements.name(), topic),
                 issueDetails().put("topic", topic).put("messages", unread.lag()));
     }
 
@@ -343,12 +346,13 @@ public final class ConsumerGroupHealthRules {
         String topic = ResourceNames.RETRY_PREFIX + measurements.name();
         return issue(
                 HealthIssueKind.PENDING_RETRIES,
-                count(retries.messages(), "message") + " failed on remoting consumers and "
+                formatCount(retries.messages(), "message") + " failed on remoting consumers and "
                         + (retries.messages() == 1 ? "is" : "are") + " waiting for a retry ("
-                        + number(retries.dueCount())
+                        + formatNumber(retries.dueCount())
                         + " due now).",
                 "Check the application logs. Only remoting push consumers receive these retries."
-                        + " To list the retries that are not due yet: argosy timer list " + trailingArgs(topic),
+                        + " To list the retries that are not due yet: argosy timer list "
+                        + quoteTrailingShellArgs(topic),
                 issueDetails()
                         .put("topic", topic)
                         .put("messages", retries.messages())
@@ -360,7 +364,7 @@ public final class ConsumerGroupHealthRules {
         boolean more = counted.getMore();
         return issue(
                 HealthIssueKind.FAILURE,
-                (more ? number(messages) + " or more messages" : count(messages, "message")) + " of "
+                (more ? formatNumber(messages) + " or more messages" : formatCount(messages, "message")) + " of "
                         + counted.getTopic() + " failed with " + counted.getFailure(),
                 "Fix the cause. After its last delivery attempt, a message moves to the dead-letter queue.",
                 issueDetails()
@@ -374,9 +378,10 @@ public final class ConsumerGroupHealthRules {
     private HealthIssue failingMessagesIssue(String topic, long messages) {
         return issue(
                 HealthIssueKind.FAILING,
-                count(messages, "message") + " of " + topic
+                formatCount(messages, "message") + " of " + topic
                         + (messages == 1 ? " has failed and is" : " have failed and are") + " being retried.",
-                "To see the messages and their errors: argosy group explain " + trailingArgs(measurements.name()),
+                "To see the messages and their errors: argosy group explain "
+                        + quoteTrailingShellArgs(measurements.name()),
                 issueDetails().put("topic", topic).put("messages", messages));
     }
 
@@ -390,7 +395,7 @@ public final class ConsumerGroupHealthRules {
                         + message.getOffset() + ".",
                 "On a FIFO topic, this message blocks its message group. If other messages succeed and this"
                         + " one never will, move it to the dead-letter queue: argosy dlq move "
-                        + trailingArgs(
+                        + quoteTrailingShellArgs(
                                 measurements.name(),
                                 message.getTopic(),
                                 Integer.toString(message.getQueueId()),
@@ -412,21 +417,21 @@ public final class ConsumerGroupHealthRules {
     private HealthIssue offlineFilterIssue(String topic, long messages) {
         return issue(
                 HealthIssueKind.ABSENT_FILTER,
-                "A filter of " + topic + " has no connected consumer, which may be why " + count(messages, "message")
-                        + (messages == 1 ? " is" : " are") + " waiting.",
+                "A filter of " + topic + " has no connected consumer, which may be why "
+                        + formatCount(messages, "message") + (messages == 1 ? " is" : " are") + " waiting.",
                 "To count the messages that match the filter: argosy group explain "
-                        + trailingArgs(measurements.name()),
+                        + quoteTrailingShellArgs(measurements.name()),
                 issueDetails().put("topic", topic).put("messages", messages));
     }
 
     private HealthIssue offlineFilterIssue(AbsentFilter filter) {
         return issue(
                 HealthIssueKind.ABSENT_FILTER,
-                count(filter.getMessages(), "message") + " of " + filter.getTopic()
+                formatCount(filter.getMessages(), "message") + " of " + filter.getTopic()
                         + (filter.getMessages() == 1 ? " matches" : " match")
                         + " a filter that no connected consumer uses: " + filter.getExpression(),
                 "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
-                        + trailingArgs(measurements.name(), filter.getTopic(), filter.getExpression()),
+                        + quoteTrailingShellArgs(measurements.name(), filter.getTopic(), filter.getExpression()),
                 issueDetails()
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression())
@@ -435,11 +440,11 @@ public final class ConsumerGroupHealthRules {
 
     private static HealthIssue deadLetterIssue(DeadLetterTotals deadLetters) {
         long again = deadLetters.failedAfterRedriveCount();
-        String wait = count(deadLetters.pendingOrZero(), "dead-letter message")
+        String wait = formatCount(deadLetters.pendingOrZero(), "dead-letter message")
                 + (deadLetters.pendingOrZero() == 1 ? " is pending." : " are pending.");
-        String reasons = "Run 'argosy dlq reasons " + trailingArgs(deadLetters.group())
+        String reasons = "Run 'argosy dlq reasons " + quoteTrailingShellArgs(deadLetters.group())
                 + "' to see the errors. After you fix the cause:" + " argosy dlq redrive --only-this-group "
-                + trailingArgs(deadLetters.group());
+                + quoteTrailingShellArgs(deadLetters.group());
         ObjectNode details = issueDetails().put("messages", deadLetters.pendingOrZero());
         if (again == 0) {
             return new HealthIssue(HealthIssueKind.LETTERS, deadLetters.group(), wait, reasons, details);
@@ -447,7 +452,7 @@ public final class ConsumerGroupHealthRules {
         return new HealthIssue(
                 HealthIssueKind.LETTERS_AGAIN,
                 deadLetters.group(),
-                wait + (deadLetters.failedAfterRedriveIsLowerBound() ? " At least " : " ") + number(again)
+                wait + (deadLetters.failedAfterRedriveIsLowerBound() ? " At least " : " ") + formatNumber(again)
                         + " failed again after a redrive.",
                 reasons,
                 details.put("failedAgain", again).put("moreFailedAgain", deadLetters.failedAfterRedriveIsLowerBound()));

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * @param consumeRate the acknowledged messages per second; empty until there are two samples
  * @param arrivalRate the messages per second sent to the topics that the group reads
  * @param measuredSeconds the period over which both rates were measured
- * @param disconnected the consumers that disconnected within the last hour, most recent first
+ * @param disconnectedConsumers the consumers that disconnected within the last hour, most recent first
  * @param description the descriptions of all broker groups, merged; empty if they were not requested
  */
 public record GroupMeasurements(
@@ -25,7 +25,7 @@ public record GroupMeasurements(
         OptionalDouble consumeRate,
         OptionalDouble arrivalRate,
         double measuredSeconds,
-        List<DisconnectedConsumer> disconnected,
+        List<DisconnectedConsumer> disconnectedConsumers,
         Optional<DescribeGroupResponse> description) {
 
     /** The furthest into the future that lag is predicted, because current rates say little about later times. */
@@ -35,7 +35,7 @@ public record GroupMeasurements(
     public record DisconnectedConsumer(String clientId, Instant disconnectedAt, boolean timedOut) {}
 
     public GroupMeasurements {
-        disconnected = List.copyOf(disconnected);
+        disconnectedConsumers = List.copyOf(disconnectedConsumers);
     }
 
     /** Returns the measurements from a single sample, without rates. */
@@ -55,8 +55,9 @@ public record GroupMeasurements(
     public static GroupMeasurements fromSamples(
             String name, AggregatedGroupStats before, AggregatedGroupStats now, double seconds) {
         List<TopicRates> topicRates = new ArrayList<>();
-        now.counters().forEach((key, last) -> {
-            AggregatedGroupStats.MessageCounts first = before.counters().get(key);
+        now.cumulativeMessageCounts().forEach((key, last) -> {
+            AggregatedGroupStats.MessageCounts first =
+                    before.cumulativeMessageCounts().get(key);
             if (first == null || seconds <= 0) {
                 topicRates.add(new TopicRates(last.topic(), OptionalDouble.empty(), OptionalDouble.empty(), 0));
             } else {
@@ -81,7 +82,7 @@ public record GroupMeasurements(
 
     /** @param seconds the time between the two samples */
     public GroupMeasurements withRates(OptionalDouble taken, OptionalDouble arrived, double seconds) {
-        return new GroupMeasurements(name, stats, taken, arrived, seconds, disconnected, description);
+        return new GroupMeasurements(name, stats, taken, arrived, seconds, disconnectedConsumers, description);
     }
 
     public GroupMeasurements withDetails(List<DisconnectedConsumer> gone, DescribeGroupResponse description) {
@@ -113,7 +114,7 @@ public record GroupMeasurements(
 
     /** Returns the time to catch up at the current rates, or empty if the lag is not shrinking. */
     public OptionalDouble secondsUntilCaughtUp() {
-        return state() == ConsumerGroupHealth.SHRINKS
+        return healthState() == ConsumerGroupHealth.SHRINKS
                 ? OptionalDouble.of(
                         stats.subscribedBacklog().lag() / (consumeRate.orElseThrow() - arrivalRate.orElseThrow()))
                 : OptionalDouble.empty();
@@ -127,7 +128,7 @@ public record GroupMeasurements(
      * group is paused or all its deliveries fail.
      */
     public OptionalDouble secondsUntilLagging(double limitSeconds) {
-        ConsumerGroupHealth state = state();
+        ConsumerGroupHealth state = healthState();
         if (state == ConsumerGroupHealth.UNKNOWN
                 || state == ConsumerGroupHealth.PAUSED
                 || state == ConsumerGroupHealth.ALL_FAIL) {
@@ -155,7 +156,7 @@ public record GroupMeasurements(
         return state == ConsumerGroupHealth.GROWS ? 1 - consumeRate.getAsDouble() / arrivalRate.getAsDouble() : 0;
     }
 
-    public ConsumerGroupHealth state() {
+    public ConsumerGroupHealth healthState() {
         return ConsumerGroupHealth.of(this);
     }
 }

@@ -28,13 +28,13 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
      *
      * @param oldestUnreadAgeSeconds the age of the oldest unread message; 0 if there is none
      */
-    public record TopicLag(GroupTopicFigures figures, double oldestUnreadAgeSeconds) {
+    public record TopicLag(GroupTopicFigures stats, double oldestUnreadAgeSeconds) {
         /**
          * Returns the time since which every delivery from this topic has failed. Returns empty unless the broker has
          * throttled delivery for that reason.
          */
         public Optional<Instant> allDeliveriesFailingSince() {
-            return Optional.of(figures.getAllFailSinceMillis())
+            return Optional.of(stats.getAllFailSinceMillis())
                     .filter(millis -> millis > 0)
                     .map(Instant::ofEpochMilli);
         }
@@ -50,7 +50,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
 
     /** Returns the statistics, or zeros if the broker group reported none. */
     public GroupFigures figures() {
-        return group.figures().orElse(GroupFigures.getDefaultInstance());
+        return group.statistics().orElse(GroupFigures.getDefaultInstance());
     }
 
     public List<TopicLag> lagByTopic() {
@@ -84,7 +84,9 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
     }
 
     private Optional<Duration> elapsedSince(long millis) {
-        return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(Math.max(0, group.atMillis() - millis)));
+        return millis == 0
+                ? Optional.empty()
+                : Optional.of(Duration.ofMillis(Math.max(0, group.statisticsComputedAtMillis() - millis)));
     }
 
     /**
@@ -92,7 +94,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
      * statistics, the counts remain the totals of all topics.
      */
     GroupStatsSample forTopic(String topic) {
-        if (group.figures().isEmpty()) {
+        if (group.statistics().isEmpty()) {
             return this;
         }
         GroupFigures.Builder only = figures().toBuilder().clearRefusedFilters();
@@ -107,7 +109,8 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
             }
         });
         return new GroupStatsSample(
-                new ListedGroup(name(), group.pause(), Optional.of(only.build()), group.atMillis()), brokerGroup);
+                new ListedGroup(name(), group.pause(), Optional.of(only.build()), group.statisticsComputedAtMillis()),
+                brokerGroup);
     }
 
     public Optional<GroupTopicFigures> topicStats(String topic) {

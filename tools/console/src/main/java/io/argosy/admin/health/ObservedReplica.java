@@ -13,9 +13,10 @@ import java.util.Optional;
  *
  * @param group its broker group, as reported by a name server or broker
  * @param status the replica's own status, if it responded
- * @param problem why the replica could not be queried; empty if it responded
+ * @param queryError why the replica could not be queried; empty if it responded
  */
-public record ObservedReplica(Group group, Replica replica, Optional<DescribeReplicaResponse> status, String problem) {
+public record ObservedReplica(
+        Group group, Replica replica, Optional<DescribeReplicaResponse> status, String queryError) {
 
     public String name() {
         return group.name() + "/" + replica.replicaId();
@@ -23,13 +24,13 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
 
     /** Returns the status reported by the broker group's leader, or empty if no leader responded. */
     static Optional<DescribeReplicaResponse> leaderOf(Group group, List<ObservedReplica> all) {
-        return responses(group, all).stream()
+        return statusResponsesOf(group, all).stream()
                 .filter(NoLeaderDiagnosis::isLeader)
                 .findFirst();
     }
 
     /** Returns the responses of the replicas of the broker group that responded. */
-    public static List<DescribeReplicaResponse> responses(Group group, List<ObservedReplica> all) {
+    public static List<DescribeReplicaResponse> statusResponsesOf(Group group, List<ObservedReplica> all) {
         return all.stream()
                 .filter(observed -> observed.group.equals(group))
                 .flatMap(observed -> observed.status.stream())
@@ -38,7 +39,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
 
     /** Trusts the replicas' own reports over the name servers, which learn of a lost leader late. */
     public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
-        List<DescribeReplicaResponse> responses = responses(group, all).stream()
+        List<DescribeReplicaResponse> responses = statusResponsesOf(group, all).stream()
                 .filter(status -> !NoLeaderDiagnosis.isUninitialized(status))
                 .toList();
         if (responses.isEmpty()) {
@@ -74,12 +75,12 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
      */
     boolean isDown(List<ObservedReplica> all) {
         return status.isEmpty()
-                && !problem.startsWith(ClusterSecretCheck.MISMATCH_TEXT)
+                && !queryError.startsWith(ClusterSecretCheck.MISMATCH_TEXT)
                 && (leaderOf(group, all).isPresent() ? unresponsiveMillis(all).isPresent() : !replica.connected());
     }
 
     /** @param rest the description that follows the replica's name */
-    HealthIssue issue(HealthIssueKind kind, String rest) {
+    HealthIssue newHealthIssue(HealthIssueKind kind, String rest) {
         return new HealthIssue(kind, name(), "replica " + name() + rest);
     }
 

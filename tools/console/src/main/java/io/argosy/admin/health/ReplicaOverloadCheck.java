@@ -12,29 +12,30 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
 
     private static final String WORKING_MEMORY_GAUGE = "argosy_working_memory_bytes";
 
-    List<HealthIssue> issues(List<ObservedReplica> seen) {
+    List<HealthIssue> findIssues(List<ObservedReplica> seen) {
         List<HealthIssue> issues = new ArrayList<>();
         if (status.getDiskState().equals("SLOW")) {
-            issues.add(observed.issue(HealthIssueKind.DISK_SLOW, " has an unresponsive disk: check its machine"));
+            issues.add(
+                    observed.newHealthIssue(HealthIssueKind.DISK_SLOW, " has an unresponsive disk: check its machine"));
         }
         if (!status.getDiskState().equals("FULL")
                 && status.getDiskFreeBytes() < AlertThreshold.DISK_FREE_SHARE.value() * status.getDiskBytes()) {
             long percent = 100 * status.getDiskFreeBytes() / status.getDiskBytes();
-            issues.add(observed.issue(
+            issues.add(observed.newHealthIssue(
                             HealthIssueKind.DISK_NEARLY_FULL,
                             " has " + percent
                                     + " % of its disk left: free up disk space, or set a smaller raft.maxBytes")
                     .withDetail("percent", (double) percent));
         }
         if (isNearLimit("argosy_client_connections", AlertThreshold.CONNECTIONS_SHARE)) {
-            issues.add(observed.issue(
+            issues.add(observed.newHealthIssue(
                     HealthIssueKind.CONNECTIONS_FULL,
                     " is close to its connection limit: check for clients that reconnect repeatedly, or raise the limit"
                             + " of open files"));
         }
         if (isNearLimit("argosy_client_request_bytes", AlertThreshold.REQUEST_MEMORY_SHARE)
                 || isNearLimit("argosy_client_answer_bytes", AlertThreshold.ANSWER_MEMORY_SHARE)) {
-            issues.add(observed.issue(
+            issues.add(observed.newHealthIssue(
                     HealthIssueKind.CLIENT_MEMORY_FULL,
                     " has no memory left for requests or responses, so requests are waiting. Increase its"
                             + " heap, or look for clients that read slowly or send faster than the disks can write"));
@@ -43,7 +44,7 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
         if (isNearLimit(WORKING_MEMORY_GAUGE, AlertThreshold.HELD_MEMORY_SHARE)
                 || gaugeValues(status, WORKING_MEMORY_GAUGE)
                         .anyMatch(bytes -> bytes > AlertThreshold.HELD_MEMORY_USE_SHARE.value() * heldMax)) {
-            issues.add(observed.issue(
+            issues.add(observed.newHealthIssue(
                     HealthIssueKind.HELD_MEMORY_FULL,
                     " has no memory left to track in-flight messages, so consumers receive fewer messages: start more"
                             + " consumers, or increase its heap"));
@@ -51,7 +52,7 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
         double lag = lagSeconds(seen);
         if (lag > AlertThreshold.REPLICA_LAG_SECONDS.value()
                 && observed.unresponsiveMillis(seen).isEmpty()) {
-            issues.add(observed.issue(
+            issues.add(observed.newHealthIssue(
                             HealthIssueKind.REPLICA_LAGS,
                             " has not replicated what its leader wrote in the last "
                                     + TextFormatting.formatTimeSpan(lag)

@@ -17,7 +17,7 @@ public final class SlidingRateMeter {
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
-    public void add(long nowMillis, long first, long second) {
+    public void addSample(long nowMillis, long first, long second) {
         Sample last = samples.peekLast();
         if (last != null
                 && (first < last.firstCounterValue
@@ -48,11 +48,12 @@ public final class SlidingRateMeter {
 
     /** Returns the first counter's rate per second, or empty until there are two samples. */
     public OptionalDouble firstCounterRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().firstCounterValue - samples.getFirst().firstCounterValue);
+        return ratePerSecond(
+                samples.isEmpty() ? 0 : samples.getLast().firstCounterValue - samples.getFirst().firstCounterValue);
     }
 
     public OptionalDouble secondCounterRate() {
-        return rate(
+        return ratePerSecond(
                 samples.isEmpty() ? 0 : samples.getLast().secondCounterValue - samples.getFirst().secondCounterValue);
     }
 
@@ -70,7 +71,7 @@ public final class SlidingRateMeter {
                         .sum());
     }
 
-    private OptionalDouble rate(long increase) {
+    private OptionalDouble ratePerSecond(long increase) {
         return samples.size() < 2
                 ? OptionalDouble.empty()
                 : OptionalDouble.of(increase * 1000.0 / (samples.getLast().timeMillis - samples.getFirst().timeMillis));

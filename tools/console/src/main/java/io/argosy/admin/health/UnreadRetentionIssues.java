@@ -25,7 +25,7 @@ public final class UnreadRetentionIssues {
     private UnreadRetentionIssues() {}
 
     /** @param responses the statuses of the replicas of one broker group */
-    public static List<HealthIssue> of(List<DescribeReplicaResponse> responses) {
+    public static List<HealthIssue> findIssues(List<DescribeReplicaResponse> responses) {
         List<HealthIssue> issues = new ArrayList<>();
         for (DescribeReplicaResponse status : responses) {
             status.getFullTopicsList()
@@ -83,10 +83,10 @@ public final class UnreadRetentionIssues {
                 "will reject new messages when its reserve is full, or its share if it has no reserve (" + amounts
                         + ").";
             case CONSEQUENCE_BLOCKS_TRIM ->
-                protectionText(risk, amounts)
+                describeRetentionProtection(risk, amounts)
                         + " Without protection, its unread messages keep a full log from being trimmed, and all topics then reject new messages.";
             default ->
-                protectionText(risk, amounts)
+                describeRetentionProtection(risk, amounts)
                         + " Without protection, its unread messages are deleted when the log is full.";
         };
         boolean isLargest = risk.getLargestTopic().equals(risk.getTopic());
@@ -116,7 +116,7 @@ public final class UnreadRetentionIssues {
                         .put("largestTopicBytes", risk.getLargestStoredBytes()));
     }
 
-    private static String protectionText(TopicRisk risk, String amounts) {
+    private static String describeRetentionProtection(TopicRisk risk, String amounts) {
         return (risk.getIsProtected() ? "is about to lose its protection (" : "is not protected (") + amounts + ").";
     }
 
@@ -125,7 +125,7 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.DEAD_LETTERS_DELETED,
                 group,
-                TextFormatting.countWithVerb(messages, "dead letter") + " deleted without being redriven.",
+                TextFormatting.formatCountWithWasOrWere(messages, "dead letter") + " deleted without being redriven.",
                 "Redrive dead letters sooner, or increase the retention or the reserve of topic " + topic + ".",
                 JsonDocuments.newObject()
                         .put("group", group)
@@ -137,7 +137,7 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.DELETED_WITHOUT_GROUP,
                 loss.getTopic(),
-                "topic " + loss.getTopic() + " lost " + TextFormatting.count(loss.getMessages(), "message")
+                "topic " + loss.getTopic() + " lost " + TextFormatting.formatCount(loss.getMessages(), "message")
                         + " that no consumer group had started to read.",
                 "Start its consumers. If the log was full, raise raft.maxBytes or the topic's reserve; otherwise increase its retention.",
                 JsonDocuments.newObject().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
@@ -169,7 +169,7 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.LOST_UNREAD,
                 lost.getGroup(),
-                TextFormatting.countWithVerb(lost.getMessages(), "unread message") + " deleted from topic "
+                TextFormatting.formatCountWithWasOrWere(lost.getMessages(), "unread message") + " deleted from topic "
                         + lost.getTopic() + ".",
                 "argosy group describe " + ShellQuoting.quoteLastArgument(lost.getGroup()) + " shows its offsets.",
                 JsonDocuments.newObject()

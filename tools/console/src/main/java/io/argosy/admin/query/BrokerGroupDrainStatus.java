@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
  *
  * @param retainedMessages the number of stored messages, read or unread
  * @param restorableDeletedTopics the deleted topics that could still be restored
- * @param forwardedProducers the producers that still send to this broker group, which forwards their messages to another one, each
+ * @param producersStillSending the producers that still send to this broker group, which forwards their messages to another one, each
  *     with the age of its last send; they do not prevent the removal
  */
 public record BrokerGroupDrainStatus(
@@ -45,13 +45,13 @@ public record BrokerGroupDrainStatus(
         List<Left> remainingItems,
         long retainedMessages,
         List<HeldTopic> restorableDeletedTopics,
-        SortedMap<String, Duration> forwardedProducers) {
+        SortedMap<String, Duration> producersStillSending) {
 
-    private static final int PRODUCERS_SHOWN = 10;
-    private static final int TOPICS_SHOWN = 10;
+    private static final int PRODUCERS_SHOWN_MAX = 10;
+    private static final int TOPICS_SHOWN_MAX = 10;
 
-    private static GroupFigures stats(ListedGroup group) {
-        return group.figures()
+    private static GroupFigures requireConsumerGroupStats(ListedGroup group) {
+        return group.statistics()
                 .orElseThrow(() -> CommandFailure.unreachable(
                         "cannot check the consumer groups of another broker group, because that broker group has"
                                 + " no leader; check 'argosy raft status' and try again"));
@@ -76,7 +76,7 @@ public record BrokerGroupDrainStatus(
                 admin.forGroup(other).topics().forEach(topic -> elsewhere.add(topic.getName()));
             }
             for (ListedGroup listed : admin.forGroup(other).groups("", true)) {
-                GroupFigures reader = stats(listed);
+                GroupFigures reader = requireConsumerGroupStats(listed);
                 if (reader.getTopicsCount() > 0 || reader.getClients() > 0) {
                     unstarted.remove(reader.getName());
                 }
@@ -137,18 +137,18 @@ public record BrokerGroupDrainStatus(
     }
 
     /** Returns a warning about producers that still send to the broker group, if there are any. */
-    public Optional<String> warning() {
-        if (forwardedProducers.isEmpty()) {
+    public Optional<String> activeProducersWarning() {
+        if (producersStillSending.isEmpty()) {
             return Optional.empty();
         }
-        String producers = forwardedProducers.entrySet().stream()
+        String producers = producersStillSending.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())
-                .limit(PRODUCERS_SHOWN)
+                .limit(PRODUCERS_SHOWN_MAX)
                 .map(last -> System.lineSeparator() + "  " + ControlCharEscaper.escape(last.getKey()) + ", last "
                         + last.getValue().toSeconds() + " s ago")
                 .collect(Collectors.joining());
         return Optional.of("warning: " + brokerGroup + " still forwards the sends of "
-                + TextFormatting.count(forwardedProducers.size(), "producer")
+                + TextFormatting.formatCount(producersStillSending.size(), "producer")
                 + ". Restart Node.js producers: they never refresh their route, so they fail once the broker"
                 + " group is removed. Go and Rust producers switch within 30 s of the removal." + producers);
     }
@@ -160,20 +160,20 @@ public record BrokerGroupDrainStatus(
     public Optional<String> describeDataLoss() {
         List<String> lost = new ArrayList<>();
         if (retainedMessages > 0) {
-            lost.add(TextFormatting.count(retainedMessages, "message")
+            lost.add(TextFormatting.formatCount(retainedMessages, "message")
                     + " that all consumer groups have read, but that could still be replayed");
         }
         if (!restorableDeletedTopics.isEmpty()) {
-            lost.add(TextFormatting.count(restorableDeletedTopics.size(), "deleted topic")
+            lost.add(TextFormatting.formatCount(restorableDeletedTopics.size(), "deleted topic")
                     + " that could still be restored: "
                     + restorableDeletedTopics.stream()
                             .sorted(Comparator.comparingLong(HeldTopic::getMessages)
                                     .reversed())
-                            .limit(TOPICS_SHOWN)
-                            .map(topic ->
-                                    topic.getName() + " with " + TextFormatting.count(topic.getMessages(), "message"))
+                            .limit(TOPICS_SHOWN_MAX)
+                            .map(topic -> topic.getName() + " with "
+                                    + TextFormatting.formatCount(topic.getMessages(), "message"))
                             .collect(Collectors.joining(", "))
-                    + (restorableDeletedTopics.size() > TOPICS_SHOWN
+                    + (restorableDeletedTopics.size() > TOPICS_SHOWN_MAX
                             ? ", and more that 'argosy topic list --deleted' shows"
                             : ""));
         }
@@ -211,25 +211,25 @@ public record BrokerGroupDrainStatus(
         String until = endTime(left).map(Instant::toString).orElse("?");
         return switch (left.getKind()) {
             case UNREAD ->
-                TextFormatting.count(left.getCount(), "message") + " of " + topic
+                TextFormatting.formatCount(left.getCount(), "message") + " of " + topic
                         + (left.getGroup().isEmpty()
                                 ? " that no consumer group reads. Consume them, or run: argosy topic delete "
                                         + left.getTopic() + here
                                 : " that " + left.getGroup() + " has not read. Wait, or: argosy group seek "
                                         + left.getGroup() + " " + left.getTopic() + " --to-latest" + here);
             case UNSTARTED ->
-                TextFormatting.count(left.getCount(), "message") + " that " + left.getGroup()
+                TextFormatting.formatCount(left.getCount(), "message") + " that " + left.getGroup()
                         + " may need, because that consumer group has not subscribed to a topic yet. Start its"
                         + " consumers, delete the consumer group, or run: argosy group alter " + left.getGroup()
                         + " --from latest";
             case DELAYED ->
-                TextFormatting.count(left.getCount(), "delayed message") + ", the last one due at " + until
+                TextFormatting.formatCount(left.getCount(), "delayed message") + ", the last one due at " + until
                         + (left.getMore() ? " or later" : "") + ". Wait, or recall them: argosy timer list";
             case TRANSACTIONS ->
-                (left.getMore() ? "at least " : "") + TextFormatting.count(left.getCount(), "open transaction")
+                (left.getMore() ? "at least " : "") + TextFormatting.formatCount(left.getCount(), "open transaction")
                         + ". Wait, or commit or roll them back: argosy txn list";
             case LETTERS ->
-                TextFormatting.count(left.getCount(), "dead letter") + " of " + left.getGroup()
+                TextFormatting.formatCount(left.getCount(), "dead letter") + " of " + left.getGroup()
                         + ": argosy dlq redrive " + left.getGroup() + " --only-this-group, or: argosy topic delete "
                         + left.getTopic() + here;
             case FIFO_TOPIC ->
@@ -242,7 +242,7 @@ public record BrokerGroupDrainStatus(
                 "this is the home broker group, which handles changes to users and permissions. Select"
                         + " another home: argosy cluster home OTHER";
             case OLD_ROUTES ->
-                TextFormatting.count(left.getCount(), "producer") + " may have old routes until " + until;
+                TextFormatting.formatCount(left.getCount(), "producer") + " may have old routes until " + until;
             case KIND_UNSPECIFIED, UNRECOGNIZED ->
                 "data that this version of argosy does not recognize; upgrade the CLI for details";
         };

@@ -22,7 +22,7 @@ public interface ClusterQuery<R extends QueryResult> {
 
         @Override
         default R run(ClusterConnectionConfig cluster, BrokerGroupFanOut fanOut) {
-            try (AdminClient admin = cluster.admin()) {
+            try (AdminClient admin = cluster.openAdminClient()) {
                 return run(admin, fanOut);
             }
         }

@@ -54,13 +54,13 @@ public record CountDeadLetters(String group)
     /**
      * The number of dead-letter messages that failed again after a redrive.
      *
-     * @param truncated whether the count is only a lower bound
+     * @param countIsLowerBound whether the count is only a lower bound
      */
-    public record RepeatedFailures(long deadLetters, boolean truncated) {
+    public record RepeatedFailures(long deadLetters, boolean countIsLowerBound) {
         static final RepeatedFailures NONE = new RepeatedFailures(0, false);
 
         String formatCell() {
-            return deadLetters + (truncated ? "+" : "");
+            return deadLetters + (countIsLowerBound ? "+" : "");
         }
     }
 
@@ -69,14 +69,14 @@ public record CountDeadLetters(String group)
             .json("topic", row -> DEAD_LETTER_PREFIX + row.group)
             .columnAndJson("MESSAGES", "letters", DeadLetterCounts::total)
             .columnAndJson(
-                    "BROKER GROUP", "brokerGroup", DeadLetterCounts::brokerGroup, ColumnLayout.PLAIN.dropOrder(1))
+                    "BROKER GROUP", "brokerGroup", DeadLetterCounts::brokerGroup, ColumnLayout.PLAIN.withHideOrder(1))
             .columnAndJson(
                     "WAITING",
                     "waiting",
                     DeadLetterCounts::pendingRedriveCount,
                     ColumnLayout.PLAIN.withPlaceholder("?"))
             .json("failedAgain", row -> row.failedAfterRedrive.map(RepeatedFailures::deadLetters))
-            .json("moreFailedAgain", row -> row.failedAfterRedrive.map(RepeatedFailures::truncated))
+            .json("moreFailedAgain", row -> row.failedAfterRedrive.map(RepeatedFailures::countIsLowerBound))
             .column(
                     "FAILED AGAIN",
                     row -> row.failedAfterRedrive.map(RepeatedFailures::formatCell),
@@ -87,12 +87,14 @@ public record CountDeadLetters(String group)
         return new ListResult<>(
                 "DeadLetters",
                 fanOut.queryRows(
-                        admin, brokerGroup -> countIn(admin, brokerGroup), (deadLetters, where) -> deadLetters),
+                        admin,
+                        brokerGroup -> countInBrokerGroup(admin, brokerGroup),
+                        (deadLetters, where) -> deadLetters),
                 FIELDS);
     }
 
     /** Returns the counts in one broker group, ordered by consumer group. */
-    List<DeadLetterCounts> countIn(AdminClient admin, Group brokerGroup) {
+    List<DeadLetterCounts> countInBrokerGroup(AdminClient admin, Group brokerGroup) {
         List<ListedTopic> topics = admin.forGroup(brokerGroup).topics(DEAD_LETTER_PREFIX, true).stream()
                 .filter(topic -> group.isEmpty() || group.equals(group(topic)))
                 .toList();
@@ -114,7 +116,7 @@ public record CountDeadLetters(String group)
 
     private static DeadLetterCounts count(
             AdminClient admin, Group brokerGroup, ListedTopic topic, Optional<ListedGroup> redriven) {
-        long all = topic.figures()
+        long all = topic.statistics()
                 .map(TopicFigures::getMessages)
                 .orElseGet(() -> BrokerGroupAdmin.messageCount(
                         admin.forGroup(brokerGroup).describeTopic(topic.name(), false)));
@@ -126,7 +128,7 @@ public record CountDeadLetters(String group)
         // group tracks the redrive progress, so this number is that group's lag. Cap the lag at the dead-letter count,
         // which was read earlier. If the dead-letter topic was re-created, nothing in it has been redriven.
         Optional<Long> pending = redriven.get()
-                .figures()
+                .statistics()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);
         Optional<RepeatedFailures> failedAgain = pending.flatMap(deadLetters -> deadLetters == 0
                 ? Optional.of(RepeatedFailures.NONE)
@@ -181,6 +183,6 @@ public record CountDeadLetters(String group)
                         ? OptionalLong.empty()
                         : OptionalLong.of(pending.stream().reduce(0L, Long::sum)),
                 failedAgain.stream().mapToLong(RepeatedFailures::deadLetters).sum(),
-                failedAgain.stream().anyMatch(RepeatedFailures::truncated));
+                failedAgain.stream().anyMatch(RepeatedFailures::countIsLowerBound));
     }
 }

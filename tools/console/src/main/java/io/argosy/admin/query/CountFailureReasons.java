@@ -83,8 +83,8 @@ public record CountFailureReasons(String group, long messagesPerQueueMax)
             .columnAndJson(
                     "REASON", "reason", deadLetters -> deadLetters.cause.reason, ColumnLayout.PLAIN.atPosition(2))
             .columnAndJson("MESSAGES", "letters", CauseCount::count)
-            .columnAndJson("FIRST", "first", deadLetters -> deadLetters.firstTime, ColumnLayout.PLAIN.dropOrder(1))
-            .columnAndJson("LAST", "last", deadLetters -> deadLetters.lastTime, ColumnLayout.PLAIN.dropOrder(2))
+            .columnAndJson("FIRST", "first", deadLetters -> deadLetters.firstTime, ColumnLayout.PLAIN.withHideOrder(1))
+            .columnAndJson("LAST", "last", deadLetters -> deadLetters.lastTime, ColumnLayout.PLAIN.withHideOrder(2))
             .column("FAILURE", CauseCount::failure, ColumnLayout.SPARSE.wrapped())
             .jsonIfSet("failure", CauseCount::failure)
             .jsonIfSet("failureKind", deadLetters -> deadLetters.cause.failureKind);

@@ -80,7 +80,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
             String filter = names.size() == 1 ? names.get(0) : "";
             List<String> warnings = new ArrayList<>();
             Map<String, Long> restorable = new TreeMap<>();
-            for (var response : admin.inParallel(
+            for (var response : admin.requestInParallel(
                     groups, brokerGroup -> admin.forGroup(brokerGroup).listDeletedResources(this == GROUP, filter))) {
                 try {
                     response.get().forEach(info -> restorable.merge(info.getName(), info.getUntilMillis(), Math::max));

@@ -44,7 +44,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
         }
 
         /** Describes the grace period in which a wrong window can be corrected, if one is running. */
-        public Optional<String> gracePeriod() {
+        public Optional<String> describeWindowGracePeriod() {
             return earliestRestoreTime(backup.getGraceUntilMillis())
                     .map(until -> "history older than " + restoreWindowText(backup)
                             + " is deleted after a grace period of"
@@ -53,7 +53,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
         }
 
         /** Returns one line for each problem and each gap of the backup. */
-        public List<String> details() {
+        public List<String> describeProblemsAndGaps() {
             List<String> lines = new ArrayList<>();
             if (!backup.getProblem().isEmpty()) {
                 lines.add(backup.getProblem());
@@ -89,7 +89,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                     "RESTORABLE FROM",
                     "restorableFrom",
                     row -> earliestRestoreTime(row.backup.getRestorableFromMillis()),
-                    ColumnLayout.PLAIN.dropOrder(2))
+                    ColumnLayout.PLAIN.withHideOrder(2))
             .json("archivedUntil", row -> formatTime(row.backup.getArchivedMillis()))
             .json("archivedIndex", row -> row.backup.getArchivedIndex())
             .column("GAPS", row -> row.backup.getGapsCount())
@@ -97,7 +97,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .column(
                     "SIZE",
                     row -> TextFormatting.formatSize(row.backup.getSizeBytes()),
-                    ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.PLAIN.withHideOrder(1))
             .json("sizeBytes", row -> row.backup.getSizeBytes())
             .json("windowMillis", row -> row.backup.getWindowMillis())
             .json("graceUntil", row -> formatTime(row.backup.getGraceUntilMillis()))
@@ -131,8 +131,8 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
     }
 
     /** Returns the backup of one broker group as its leader knows it, or as a follower does if there is no leader. */
-    public static Row of(AdminClient admin, Group group) {
-        DescribeReplicaResponse first = admin.describe(group);
+    public static Row fetchBackupStatus(AdminClient admin, Group group) {
+        DescribeReplicaResponse first = admin.describeBrokerGroup(group);
         DescribeReplicaResponse replica = isLeader(first)
                 ? first
                 : admin.describeEachReplica(group).stream()
@@ -155,6 +155,8 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
-                "Backup", fanOut.queryRows(admin, group -> List.of(of(admin, group)), (row, name) -> row), FIELDS);
+                "Backup",
+                fanOut.queryRows(admin, group -> List.of(fetchBackupStatus(admin, group)), (row, name) -> row),
+                FIELDS);
     }
 }

@@ -36,14 +36,17 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
     /**
      * The status of all replicas, and the cluster's health issues.
      *
-     * @param problem the permission error that limited the result to replica names and leaders; empty if there was none
+     * @param permissionError the permission error that limited the result to replica names and leaders; empty if there was none
      */
     public record Result(
-            ClusterDescription cluster, List<ObservedReplica> observed, ClusterHealth health, String problem)
+            ClusterDescription cluster,
+            List<ObservedReplica> observedReplicas,
+            ClusterHealth health,
+            String permissionError)
             implements QueryResult {
         public List<ReplicaRow> rows() {
-            return observed.stream()
-                    .map(replica -> new ReplicaRow(replica, observed))
+            return observedReplicas.stream()
+                    .map(replica -> new ReplicaRow(replica, observedReplicas))
                     .toList();
         }
 
@@ -67,15 +70,16 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                         .put("term", group.term())
                         .put(
                                 "leaderId",
-                                ObservedReplica.leaderId(group, observed).orElse(0))
+                                ObservedReplica.leaderId(group, observedReplicas)
+                                        .orElse(0))
                         .put("leaving", group.leaving())
-                        .set("replicas", REPLICAS.toJsonArray(replicas.toList()));
+                        .set("replicas", REPLICA_FIELDS.toJsonArray(replicas.toList()));
             }
             health.notes().forEach(body.putArray("notes")::add);
             ArrayNode issues = body.putArray("troubles");
             health.issues().forEach(issue -> issues.add(issue.json()));
-            if (!problem.isEmpty()) {
-                body.put("lacks", problem);
+            if (!permissionError.isEmpty()) {
+                body.put("lacks", permissionError);
             }
             return body;
         }
@@ -91,7 +95,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
         List<HealthIssue> waiting = List.of();
         String problem = "";
         if (config.hasAdminCredentials()) {
-            try (AdminClient admin = config.admin()) {
+            try (AdminClient admin = config.openAdminClient()) {
                 try {
                     observed = queryReplicas(admin, cluster.groups());
                 } catch (CommandFailure e) {
@@ -108,7 +112,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                     + " groups and transactions, pass --secret-file or --user");
         }
         ClusterHealth health = ClusterHealth.of(cluster, observed)
-                .withIssues(AdvertisedAddressCheck.issues(observed))
+                .withIssues(AdvertisedAddressCheck.findIssues(observed))
                 .withIssues(waiting);
         return new Result(cluster, observed, health, problem);
     }
@@ -125,7 +129,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
     private static List<ObservedReplica> queryReplicas(AdminClient admin, List<Group> groups) {
         List<ObservedReplica> observed = new ArrayList<>();
         List<CommandFailure> rejections = new ArrayList<>();
-        var responses = admin.inParallel(groups, admin::describeEachReplica);
+        var responses = admin.requestInParallel(groups, admin::describeEachReplica);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
             for (ReplicaResult<DescribeReplicaResponse> result :
@@ -148,7 +152,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
     /** @param allReplicas all replicas of the cluster, including this one */
     public record ReplicaRow(ObservedReplica observed, List<ObservedReplica> allReplicas) {
 
-        <V> Optional<V> statusValue(Function<DescribeReplicaResponse, V> value) {
+        <V> Optional<V> replicaStatusField(Function<DescribeReplicaResponse, V> value) {
             return observed.status().map(value);
         }
 
@@ -156,7 +160,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
          * Returns how many entries the replica's applied index is behind the highest commit index in its broker group.
          */
         public long lag(DescribeReplicaResponse status) {
-            long commit = ObservedReplica.responses(observed.group(), allReplicas).stream()
+            long commit = ObservedReplica.statusResponsesOf(observed.group(), allReplicas).stream()
                     .mapToLong(DescribeReplicaResponse::getCommitIndex)
                     .max()
                     .orElse(0);
@@ -171,19 +175,19 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
         }
 
         String diskStateText() {
-            return statusValue(DescribeReplicaResponse::getDiskState)
+            return replicaStatusField(DescribeReplicaResponse::getDiskState)
                     .map(state -> state.isEmpty() ? "-" : state)
-                    .orElse(observed.problem().isEmpty() ? "-" : "?");
+                    .orElse(observed.queryError().isEmpty() ? "-" : "?");
         }
     }
 
-    private static final OutputFields<Catchup> CATCHUP = new OutputFields<Catchup>()
+    private static final OutputFields<Catchup> CATCH_UP_FIELDS = new OutputFields<Catchup>()
             .json("what", Catchup::getWhat)
             .json("from", Catchup::getFromReplica)
             .json("doneBytes", Catchup::getDoneBytes)
             .json("totalBytes", Catchup::getTotalBytes);
 
-    private static final OutputFields<DamageReport> DAMAGE = new OutputFields<DamageReport>()
+    private static final OutputFields<DamageReport> CORRUPTION_FIELDS = new OutputFields<DamageReport>()
             .json("file", DamageReport::getFile)
             .json("fromIndex", DamageReport::getFromIndex)
             .json("toIndex", DamageReport::getToIndex)
@@ -192,45 +196,48 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
     /** The layout of columns that show "-" for a replica that did not respond. */
     private static final ColumnLayout STATUS_COLUMN = ColumnLayout.PLAIN.withPlaceholder("-");
 
-    public static final OutputFields<ReplicaRow> REPLICAS = new OutputFields<ReplicaRow>()
+    public static final OutputFields<ReplicaRow> REPLICA_FIELDS = new OutputFields<ReplicaRow>()
             .column("REPLICA", row -> row.observed.name())
             .json("replicaId", row -> row.observed.replica().replicaId())
             .columnAndJson(
                     "CLIENT ADDRESS",
                     "clientAddress",
                     row -> row.observed.replica().clientAddress(),
-                    ColumnLayout.PLAIN.dropOrder(6))
+                    ColumnLayout.PLAIN.withHideOrder(6))
             .json("adminAddress", row -> row.observed.replica().adminAddress())
             .json("role", row -> row.observed.role(row.allReplicas))
             .column("ROLE", ReplicaRow::role)
-            .json("problem", row -> row.observed.problem())
+            .json("problem", row -> row.observed.queryError())
             .json("silentMillis", row -> row.observed.unresponsiveMillis(row.allReplicas))
             .columnAndJson(
                     "TERM",
                     "term",
-                    row -> row.statusValue(DescribeReplicaResponse::getTerm),
-                    STATUS_COLUMN.dropOrder(3))
-            .json("firstIndex", row -> row.statusValue(DescribeReplicaResponse::getFirstIndex))
+                    row -> row.replicaStatusField(DescribeReplicaResponse::getTerm),
+                    STATUS_COLUMN.withHideOrder(3))
+            .json("firstIndex", row -> row.replicaStatusField(DescribeReplicaResponse::getFirstIndex))
             .columnAndJson(
                     "LAST",
                     "lastIndex",
-                    row -> row.statusValue(DescribeReplicaResponse::getLastIndex),
-                    STATUS_COLUMN.dropOrder(2))
-            .json("durableIndex", row -> row.statusValue(DescribeReplicaResponse::getDurableIndex))
+                    row -> row.replicaStatusField(DescribeReplicaResponse::getLastIndex),
+                    STATUS_COLUMN.withHideOrder(2))
+            .json("durableIndex", row -> row.replicaStatusField(DescribeReplicaResponse::getDurableIndex))
             .columnAndJson(
                     "COMMIT",
                     "commitIndex",
-                    row -> row.statusValue(DescribeReplicaResponse::getCommitIndex),
-                    STATUS_COLUMN.dropOrder(1))
+                    row -> row.replicaStatusField(DescribeReplicaResponse::getCommitIndex),
+                    STATUS_COLUMN.withHideOrder(1))
             .columnAndJson(
                     "APPLIED",
                     "appliedIndex",
-                    row -> row.statusValue(DescribeReplicaResponse::getAppliedIndex),
-                    STATUS_COLUMN.dropOrder(4))
-            .column("LAG", row -> row.statusValue(row::lag), STATUS_COLUMN)
-            .json("logBytes", row -> row.statusValue(DescribeReplicaResponse::getLogBytes))
-            .column("LOG MIB", row -> row.statusValue(status -> status.getLogBytes() >> 20), STATUS_COLUMN.dropOrder(5))
-            .json("disk", row -> row.statusValue(DescribeReplicaResponse::getDiskState))
+                    row -> row.replicaStatusField(DescribeReplicaResponse::getAppliedIndex),
+                    STATUS_COLUMN.withHideOrder(4))
+            .column("LAG", row -> row.replicaStatusField(row::lag), STATUS_COLUMN)
+            .json("logBytes", row -> row.replicaStatusField(DescribeReplicaResponse::getLogBytes))
+            .column(
+                    "LOG MIB",
+                    row -> row.replicaStatusField(status -> status.getLogBytes() >> 20),
+                    STATUS_COLUMN.withHideOrder(5))
+            .json("disk", row -> row.replicaStatusField(DescribeReplicaResponse::getDiskState))
             .json(
                     "diskFreeBytes",
                     row -> row.observed
@@ -238,15 +245,17 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                             .filter(status -> status.getDiskBytes() > 0)
                             .map(DescribeReplicaResponse::getDiskFreeBytes))
             .column("DISK", ReplicaRow::diskStateText)
-            .json("uptimeMillis", row -> row.statusValue(DescribeReplicaResponse::getUptimeMillis))
-            .json("clockAheadMillis", row -> row.statusValue(DescribeReplicaResponse::getClockAheadMillis))
-            .json("argosy", row -> row.statusValue(DescribeReplicaResponse::getVersion))
-            .json("hollow", row -> row.statusValue(DescribeReplicaResponse::getHollow))
+            .json("uptimeMillis", row -> row.replicaStatusField(DescribeReplicaResponse::getUptimeMillis))
+            .json("clockAheadMillis", row -> row.replicaStatusField(DescribeReplicaResponse::getClockAheadMillis))
+            .json("argosy", row -> row.replicaStatusField(DescribeReplicaResponse::getVersion))
+            .json("hollow", row -> row.replicaStatusField(DescribeReplicaResponse::getHollow))
             .json(
                     "catchup",
                     row -> row.observed
                             .status()
                             .filter(DescribeReplicaResponse::hasCatchup)
-                            .map(status -> CATCHUP.json(status.getCatchup())))
-            .json("damage", row -> row.statusValue(status -> DAMAGE.toJsonArray(status.getDamageList())));
+                            .map(status -> CATCH_UP_FIELDS.json(status.getCatchup())))
+            .json(
+                    "damage",
+                    row -> row.replicaStatusField(status -> CORRUPTION_FIELDS.toJsonArray(status.getDamageList())));
 }

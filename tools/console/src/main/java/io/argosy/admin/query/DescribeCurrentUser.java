@@ -47,8 +47,8 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
                 "there is no broker group to query; start the brokers, then check 'argosy cluster status'");
 
         DescribeCallerRequest request = DescribeCallerRequest.getDefaultInstance();
-        for (Supplier<DescribeCallerResponse> response :
-                admin.inParallel(admin.groups(), group -> admin.request(group, stub -> stub.describeCaller(request)))) {
+        for (Supplier<DescribeCallerResponse> response : admin.requestInParallel(
+                admin.groups(), group -> admin.request(group, stub -> stub.describeCaller(request)))) {
             try {
                 responses.add(response.get());
             } catch (CommandFailure e) {

@@ -42,38 +42,38 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     "MAX OFFSET",
                     "maxOffset",
                     row -> row.queue.getMaxOffset(),
-                    ColumnLayout.PLAIN.atPosition(5).dropOrder(3))
+                    ColumnLayout.PLAIN.atPosition(5).withHideOrder(3))
             .columnAndJson("ACKED BELOW", "baseOffset", row -> row.queue.getBaseOffset())
             .columnAndJson(
                     "ACKED ABOVE",
                     "acknowledgedAboveBase",
                     row -> row.queue.getAcknowledgedAboveBase(),
-                    ColumnLayout.PLAIN.dropOrder(2))
-            .columnAndJson("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.dropOrder(5))
+                    ColumnLayout.PLAIN.withHideOrder(2))
+            .columnAndJson("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.withHideOrder(5))
             .columnAndJson("LAG", "lag", row -> row.queue.getLag())
             .columnAndJson(
                     "DELETED UNREAD",
                     "deletedUnread",
                     row -> row.queue.getDeletedUnread(),
-                    ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.PLAIN.withHideOrder(1))
             .json("brokerGroup", QueueOffsets::brokerGroup)
             .column(
                     "BROKER GROUP",
                     row -> row.hasMultipleBrokerGroups ? row.brokerGroup : "",
-                    ColumnLayout.SPARSE.dropOrder(4));
+                    ColumnLayout.SPARSE.withHideOrder(4));
 
     public record FailingMessageRow(FailingMessage message, String brokerGroup) {}
 
-    public static final OutputFields<FailingMessageRow> FAILING = new OutputFields<FailingMessageRow>()
+    public static final OutputFields<FailingMessageRow> FAILING_MESSAGE_FIELDS = new OutputFields<FailingMessageRow>()
             .columnAndJson("TOPIC", "topic", row -> row.message.getTopic())
             .columnAndJson("QUEUE", "queueId", row -> row.message.getQueueId())
             .columnAndJson("OFFSET", "offset", row -> row.message.getOffset())
-            .columnAndJson("ATTEMPT", "attempts", row -> row.message.getAttempts(), ColumnLayout.PLAIN.dropOrder(2))
+            .columnAndJson("ATTEMPT", "attempts", row -> row.message.getAttempts(), ColumnLayout.PLAIN.withHideOrder(2))
             .columnAndJson(
                     "NEXT ATTEMPT FROM",
                     "until",
                     row -> ConsumerGroupHealthRules.nextAttemptTime(row.message),
-                    ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.PLAIN.withHideOrder(1))
             .jsonIfSet("messageId", row -> row.message.getMessageId())
             .json("keys", row -> row.message.getKeysList())
             .column("KEYS", row -> String.join(" ", row.message.getKeysList()), ColumnLayout.SPARSE)
@@ -81,14 +81,14 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
     public record FailureCountRow(GroupFailure failure, String brokerGroup) {}
 
-    private static final OutputFields<FailureCountRow> FAILURES = new OutputFields<FailureCountRow>()
+    private static final OutputFields<FailureCountRow> FAILURE_COUNT_FIELDS = new OutputFields<FailureCountRow>()
             .json("topic", row -> row.failure.getTopic())
             .json("failure", row -> row.failure.getFailure())
             .json("messages", row -> row.failure.getMessages())
             .json("more", row -> row.failure.getMore())
             .json("brokerGroup", FailureCountRow::brokerGroup);
 
-    private static final OutputFields<GroupFilter> FILTERS = new OutputFields<GroupFilter>()
+    private static final OutputFields<GroupFilter> FILTER_FIELDS = new OutputFields<GroupFilter>()
             .json("topic", GroupFilter::getTopic)
             .json("expression", GroupFilter::getExpression)
             .json("sql", GroupFilter::getSql);
@@ -100,7 +100,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .json("sql", RefusedFilter::getSql)
             .json("reason", RefusedFilter::getReason);
 
-    static final OutputFields<MemberConflict> CONFLICTS = new OutputFields<MemberConflict>()
+    static final OutputFields<MemberConflict> MEMBER_CONFLICT_FIELDS = new OutputFields<MemberConflict>()
             .json("kind", conflict -> conflict.getKind().name())
             .json("topic", MemberConflict::getTopic)
             .json("client", MemberConflict::getClientId)
@@ -110,7 +110,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
     private record OfflineFilterRow(AbsentFilter filter, String brokerGroup) {}
 
-    private static final OutputFields<OfflineFilterRow> OFFLINE_FILTERS = new OutputFields<OfflineFilterRow>()
+    private static final OutputFields<OfflineFilterRow> OFFLINE_FILTER_FIELDS = new OutputFields<OfflineFilterRow>()
             .json("topic", row -> row.filter.getTopic())
             .json("expression", row -> row.filter.getExpression())
             .json("sql", row -> row.filter.getSql())
@@ -213,16 +213,16 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             retries()
                     .ifPresent(retries ->
                             body.put("pendingRetries", retries.messages()).put("dueRetries", retries.dueCount()));
-            body.set("failing", FAILING.toJsonArray(failingMessages()));
-            body.set("failures", FAILURES.toJsonArray(failures()));
-            body.set("filters", FILTERS.toJsonArray(collectItems(DescribeGroupResponse::getFiltersList)));
+            body.set("failing", FAILING_MESSAGE_FIELDS.toJsonArray(failingMessages()));
+            body.set("failures", FAILURE_COUNT_FIELDS.toJsonArray(failures()));
+            body.set("filters", FILTER_FIELDS.toJsonArray(collectItems(DescribeGroupResponse::getFiltersList)));
             body.set(
                     "refusedFilters",
                     REJECTED_FILTER_FIELDS.toJsonArray(collectItems(DescribeGroupResponse::getRefusedFiltersList)));
             var absent = BrokerGroupFanOut.toRows(
                     results, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
-            body.set("absentFilters", OFFLINE_FILTERS.toJsonArray(absent));
-            body.set("conflicts", CONFLICTS.toJsonArray(memberConflicts()));
+            body.set("absentFilters", OFFLINE_FILTER_FIELDS.toJsonArray(absent));
+            body.set("conflicts", MEMBER_CONFLICT_FIELDS.toJsonArray(memberConflicts()));
             body.put("broadcasting", isBroadcasting());
             results.forEach(part ->
                     GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));

@@ -24,10 +24,10 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
      */
     public record Queue(QueueInfo info, String brokerGroup, boolean hasMultipleBrokerGroups) {}
 
-    public static final OutputFields<Queue> QUEUES = new OutputFields<Queue>()
+    public static final OutputFields<Queue> QUEUE_FIELDS = new OutputFields<Queue>()
             .columnAndJson("QUEUE", "queueId", queue -> queue.info.getQueueId())
             .columnAndJson(
-                    "MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), ColumnLayout.PLAIN.dropOrder(1))
+                    "MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), ColumnLayout.PLAIN.withHideOrder(1))
             .columnAndJson("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
             .columnAndJson("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
             .json("brokerGroup", Queue::brokerGroup)
@@ -43,17 +43,20 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .json(StorageUsage::usage, TopicUsage.JSON_FIELDS)
             .column("STORED", space -> space.usage.formatStoredBytes())
             .column("UNREAD", space -> space.usage.formatUnreadBytes())
-            .column("SAVED", space -> space.usage.formatBytesSavedFromRetention(), ColumnLayout.PLAIN.dropOrder(1))
-            .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.dropOrder(2))
+            .column("SAVED", space -> space.usage.formatBytesSavedFromRetention(), ColumnLayout.PLAIN.withHideOrder(1))
+            .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.withHideOrder(2))
             .column("PROTECTED", space -> space.usage.formatUnreadProtection());
 
     /**
      * The description of the topic.
      *
-     * @param logs the logs of the topic's broker groups; empty if the caller may not describe the cluster
+     * @param logUsages the logs of the topic's broker groups; empty if the caller may not describe the cluster
      */
     public record Result(
-            TopicSettingsByBrokerGroup topic, List<Queue> queues, List<StorageUsage> storageUsages, List<LogUsage> logs)
+            TopicSettingsByBrokerGroup topic,
+            List<Queue> queues,
+            List<StorageUsage> storageUsages,
+            List<LogUsage> logUsages)
             implements QueryResult {
 
         private TopicUsage totalUsage() {
@@ -78,8 +81,8 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
         public ObjectNode json() {
             ObjectNode json = TopicUsage.JSON_FIELDS.addTo(topic.json(), totalUsage());
             json.set("spaceList", USAGE_FIELDS.toJsonArray(storageUsages));
-            json.set("logList", LogUsage.FIELDS.toJsonArray(logs));
-            return json.set("queueList", QUEUES.toJsonArray(queues));
+            json.set("logList", LogUsage.FIELDS.toJsonArray(logUsages));
+            return json.set("queueList", QUEUE_FIELDS.toJsonArray(queues));
         }
     }
 

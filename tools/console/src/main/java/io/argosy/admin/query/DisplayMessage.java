@@ -47,7 +47,7 @@ public record DisplayMessage(
      *
      * @param attempt the delivery attempt, if the message was received
      * @param bodyText the body as text; empty if it is not valid UTF-8
-     * @param bodyProblem the permission that the caller lacks to see the keys, properties and body; empty if there is none
+     * @param missingPermissionText the permission that the caller lacks to see the keys, properties and body; empty if there is none
      */
     public record Content(
             Instant bornAt,
@@ -60,7 +60,7 @@ public record DisplayMessage(
             Map<String, String> properties,
             ByteBuffer body,
             Optional<String> bodyText,
-            String bodyProblem) {
+            String missingPermissionText) {
 
         public static final OutputFields<Content> FIELDS = new OutputFields<Content>()
                 .json("bornAt", Content::bornAt)
@@ -71,9 +71,9 @@ public record DisplayMessage(
                 .json("traceParent", Content::traceParent)
                 .json("keys", Content::keys)
                 .json("properties", Content::properties)
-                .json("body", content -> content.bodyText.filter(text -> content.bodyProblem.isEmpty()))
+                .json("body", content -> content.bodyText.filter(text -> content.missingPermissionText.isEmpty()))
                 .json("bodyBase64", Content::base64Body)
-                .jsonIfSet("lacks", Content::bodyProblem);
+                .jsonIfSet("lacks", Content::missingPermissionText);
 
         public static Content of(Message message, String bodyProblem) {
             SystemProperties system = message.getSystemProperties();
@@ -89,7 +89,7 @@ public record DisplayMessage(
                     system.getKeysList(),
                     message.getUserPropertiesMap(),
                     body,
-                    text(body),
+                    tryDecodeUtf8(body),
                     bodyProblem);
         }
 
@@ -107,7 +107,7 @@ public record DisplayMessage(
             return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
         }
 
-        private static Optional<String> text(ByteBuffer body) {
+        private static Optional<String> tryDecodeUtf8(ByteBuffer body) {
             try {
                 return Optional.of(UTF_8.newDecoder().decode(body.duplicate()).toString());
             } catch (CharacterCodingException e) {
@@ -116,7 +116,7 @@ public record DisplayMessage(
         }
 
         private Optional<String> base64Body() {
-            if (bodyText.isPresent() || !bodyProblem.isEmpty()) {
+            if (bodyText.isPresent() || !missingPermissionText.isEmpty()) {
                 return Optional.empty();
             }
             byte[] bytes = new byte[body.remaining()];
@@ -132,7 +132,7 @@ public record DisplayMessage(
                     "BROKER GROUP",
                     "brokerGroup",
                     DisplayMessage::brokerGroup,
-                    ColumnLayout.PLAIN.atPosition(4).dropOrder(1))
+                    ColumnLayout.PLAIN.atPosition(4).withHideOrder(1))
             .json("queueId", DisplayMessage::queueId)
             .json("queueOffset", DisplayMessage::offset)
             .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
@@ -140,17 +140,17 @@ public record DisplayMessage(
             .json("due", DisplayMessage::dueAt)
             .columnAndJson("STORED", "storedAt", DisplayMessage::storedAt)
             .json(DisplayMessage::content, Content.FIELDS)
-            .column("KEYS", DisplayMessage::keys, ColumnLayout.SPARSE.dropOrder(3))
+            .column("KEYS", DisplayMessage::keys, ColumnLayout.SPARSE.withHideOrder(3))
             .column(
                     "QUEUE/OFFSET",
                     message -> message.offset
                             .map(offset -> message.queueId + "/" + offset)
                             .orElseGet(message::location),
-                    ColumnLayout.PLAIN.dropOrder(2))
+                    ColumnLayout.PLAIN.withHideOrder(2))
             .column(
                     "BODY",
                     DisplayMessage::body,
-                    ColumnLayout.PLAIN.dropOrder(4).wrapped());
+                    ColumnLayout.PLAIN.withHideOrder(4).wrapped());
 
     public static DisplayMessage of(FoundMessage found, String brokerGroup) {
         Message message = parse(found.getMessage());
@@ -185,7 +185,7 @@ public record DisplayMessage(
                         message.keys(),
                         message.properties(),
                         body,
-                        Content.text(body),
+                        Content.tryDecodeUtf8(body),
                         ""));
     }
 
@@ -239,8 +239,8 @@ public record DisplayMessage(
 
     /** Returns the body for display, without escaping control characters. */
     public String body() {
-        if (!content.bodyProblem.isEmpty()) {
-            return "(not shown: requires permission to " + content.bodyProblem + ")";
+        if (!content.missingPermissionText.isEmpty()) {
+            return "(not shown: requires permission to " + content.missingPermissionText + ")";
         }
         return content.bodyText.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
     }

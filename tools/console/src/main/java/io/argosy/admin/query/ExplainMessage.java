@@ -54,8 +54,8 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
                 body.put("parked", true);
             }
             Content.FIELDS.addTo(body, Content.of(message, history.getLacks()));
-            body.set("events", MessageTraceFormat.EVENTS.toJsonArray(history.getEventsList()));
-            body.set("groups", MessageTraceFormat.FATES.toJsonArray(history.getFatesList()));
+            body.set("events", MessageTraceFormat.EVENT_FIELDS.toJsonArray(history.getEventsList()));
+            body.set("groups", MessageTraceFormat.DELIVERY_OUTCOME_FIELDS.toJsonArray(history.getFatesList()));
             return body.set("outcomes", MessageDeliveryOutcome.FIELDS.toJsonArray(MessageDeliveryOutcome.of(history)));
         }
     }

@@ -28,7 +28,7 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
      */
     public record Result(MessageFinder.Result matches, Optional<List<MessageWithOutcomes>> deliveryOutcomes)
             implements QueryResult {
-        public ListResult<?> listing() {
+        public ListResult<?> toListResult() {
             return deliveryOutcomes.isPresent()
                     ? new ListResult<>("Message", deliveryOutcomes.get(), MessageWithOutcomes.FIELDS)
                     : new ListResult<>("Message", matches.messages(), DisplayMessage.FIELDS);
@@ -48,7 +48,7 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
 
         @Override
         public ObjectNode json() {
-            return listing().json();
+            return toListResult().json();
         }
     }
 
@@ -77,10 +77,11 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
         Result result = new Result(
                 found,
                 filter.getTopic().isEmpty()
-                        ? Optional.of(MessageWithOutcomes.of(found.messages(), admin, groups, admin.timeout()))
+                        ? Optional.of(MessageWithOutcomes.fetchDeliveryOutcomes(
+                                found.messages(), admin, groups, admin.timeout()))
                         : Optional.empty());
         if (!found.complete() || result.unknownOutcomeCount() > 0) {
-            fanOut.markPartial();
+            fanOut.markResultPartial();
         }
         return result;
     }
@@ -90,7 +91,7 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
         if (text.isEmpty()) {
             return 0;
         }
-        return TimeArgumentParser.of(text)
+        return TimeArgumentParser.tryParse(text)
                 .map(Instant::toEpochMilli)
                 .orElseThrow(() -> CommandFailure.usage(
                         option + " '" + text + "' is not a valid time; use " + TimeArgumentParser.EXAMPLES));

@@ -33,17 +33,17 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
             .json(
                     "passedProducers",
                     row -> row.drainStatus.map(
-                            drainStatus -> drainStatus.forwardedProducers().size()));
+                            drainStatus -> drainStatus.producersStillSending().size()));
 
     private static Optional<BrokerGroupDrainStatus> drainStatus(
             Group group, List<Group> all, AdminClient admin, BrokerGroupFanOut fanOut) {
         try {
             BrokerGroupDrainStatus drainStatus = BrokerGroupDrainStatus.fetch(group, all, admin);
-            drainStatus.warning().ifPresent(fanOut::printNote);
+            drainStatus.activeProducersWarning().ifPresent(fanOut::printNote);
             return Optional.of(drainStatus);
         } catch (CommandFailure e) {
             fanOut.printNote("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
-            fanOut.markPartial();
+            fanOut.markResultPartial();
             return Optional.empty();
         }
     }

@@ -77,8 +77,8 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .column(
                     "CONSUMED/S",
                     row -> row.consumedPerSecond().filter(taken -> row.isConnected()),
-                    ColumnLayout.SPARSE.dropOrder(5))
-            .column("LAST SEEN", row -> formatAge(row.client.getSilentMillis()), ColumnLayout.PLAIN.dropOrder(4))
+                    ColumnLayout.SPARSE.withHideOrder(5))
+            .column("LAST SEEN", row -> formatAge(row.client.getSilentMillis()), ColumnLayout.PLAIN.withHideOrder(4))
             .json("leftAt", row -> row.valueIfDisconnected(client -> row.toInstant(client.getLeftMillis())))
             .json("left", row -> row.valueIfDisconnected(client -> row.closedNormally() ? "goodbye" : "silence"))
             .column(
@@ -89,12 +89,12 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .column(
                     "REPLICA",
                     row -> row.brokerGroup + "/" + (row.client.getReplicaId() == 0 ? "?" : row.client.getReplicaId()),
-                    ColumnLayout.PLAIN.dropOrder(3))
+                    ColumnLayout.PLAIN.withHideOrder(3))
             .column(
                     "PROGRAM",
                     row -> (language(row.client) + " " + row.client.getVersion()).strip(),
-                    ColumnLayout.PLAIN.dropOrder(2))
-            .column("ADDRESS", row -> row.client.getAddress(), ColumnLayout.PLAIN.dropOrder(1));
+                    ColumnLayout.PLAIN.withHideOrder(2))
+            .column("ADDRESS", row -> row.client.getAddress(), ColumnLayout.PLAIN.withHideOrder(1));
 
     /** Orders connected clients first, then disconnected clients, most recent first. */
     private static final Comparator<Row> ORDER = Comparator.<Row>comparingLong(

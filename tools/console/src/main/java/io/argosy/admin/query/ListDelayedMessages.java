@@ -25,14 +25,14 @@ public record ListDelayedMessages(String topic, String key, int limit)
                     "ID",
                     "messageId",
                     row -> row.timer.getMessageId(),
-                    ColumnLayout.PLAIN.atPosition(2).dropOrder(1))
+                    ColumnLayout.PLAIN.atPosition(2).withHideOrder(1))
             .columnAndJson("TOPIC", "topic", row -> row.timer.getTopic(), ColumnLayout.PLAIN.atPosition(1))
             .json("brokerGroup", Row::brokerGroup)
             .columnAndJson("DUE", "due", row -> Instant.ofEpochMilli(row.timer.getDueMillis()))
             .columnAndJson(
                     "HANDLE", "recallHandle", row -> row.timer.getRecallHandle(), ColumnLayout.HANDLE.atPosition(4))
             .json("keys", row -> row.timer.getKeysList())
-            .column("KEYS", row -> String.join(" ", row.timer.getKeysList()), ColumnLayout.PLAIN.dropOrder(2));
+            .column("KEYS", row -> String.join(" ", row.timer.getKeysList()), ColumnLayout.PLAIN.withHideOrder(2));
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {

@@ -17,7 +17,10 @@ public record ListDeletedResources(DeletedResource.Kind kind)
                         ofTopics ? "TOPIC" : "GROUP", "name", row -> row.info().getName())
                 .columnAndJson("ID", "id", row -> row.info().getId())
                 .columnAndJson(
-                        "BROKER GROUP", "brokerGroup", row -> row.brokerGroup().name(), ColumnLayout.PLAIN.dropOrder(2))
+                        "BROKER GROUP",
+                        "brokerGroup",
+                        row -> row.brokerGroup().name(),
+                        ColumnLayout.PLAIN.withHideOrder(2))
                 .columnAndJson("RESTORABLE UNTIL", "until", row -> DeletedResource.toInstant(row.expiryMillis()));
         if (ofTopics) {
             fields.columnAndJson("MESSAGES", "messages", row -> row.info().getMessages());
@@ -26,7 +29,7 @@ public record ListDeletedResources(DeletedResource.Kind kind)
                 ofTopics ? "READ BY" : "TOPICS",
                 ofTopics ? "consumerGroups" : "topics",
                 row -> row.info().getProgressList(),
-                ColumnLayout.PLAIN.dropOrder(1).wrapped());
+                ColumnLayout.PLAIN.withHideOrder(1).wrapped());
         return new ListResult<>("Deleted" + kind.jsonName, kind.find(admin, fanOut, ""), fields);
     }
 }

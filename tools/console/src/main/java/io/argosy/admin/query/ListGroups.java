@@ -22,24 +22,24 @@ import java.util.function.Function;
 public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSample>> {
 
     private static final OutputFields<TopicLag> TOPIC_LAG_FIELDS = new OutputFields<TopicLag>()
-            .json("topic", topic -> topic.figures().getTopic())
-            .json("lag", topic -> topic.figures().getLag())
+            .json("topic", topic -> topic.stats().getTopic())
+            .json("lag", topic -> topic.stats().getLag())
             .json("lagSeconds", TopicLag::oldestUnreadAgeSeconds)
-            .json("inFlight", topic -> topic.figures().getInFlight())
-            .json("subscribed", topic -> topic.figures().getSubscribed())
-            .json("done", topic -> detailedStatistic(topic, topic.figures().getDone()))
+            .json("inFlight", topic -> topic.stats().getInFlight())
+            .json("subscribed", topic -> topic.stats().getSubscribed())
+            .json("done", topic -> topicStatIfSupported(topic, topic.stats().getDone()))
             .json(
                     "deletedUnread",
-                    topic -> detailedStatistic(topic, topic.figures().getDeletedUnread()))
-            .json("failing", topic -> detailedStatistic(topic, topic.figures().getFailing()))
+                    topic -> topicStatIfSupported(topic, topic.stats().getDeletedUnread()))
+            .json("failing", topic -> topicStatIfSupported(topic, topic.stats().getFailing()))
             .json(
                     "absentFilters",
-                    topic -> detailedStatistic(topic, topic.figures().getAbsentFilters()))
+                    topic -> topicStatIfSupported(topic, topic.stats().getAbsentFilters()))
             .json("allFailSince", TopicLag::allDeliveriesFailingSince)
             .json(
                     "allFailRefused",
                     topic -> topic.allDeliveriesFailingSince()
-                            .map(any -> topic.figures().getAllFailRefused()));
+                            .map(any -> topic.stats().getAllFailRefused()));
 
     public static final OutputFields<GroupStatsSample> FIELDS = new OutputFields<GroupStatsSample>()
             .columnAndJson("GROUP", "name", GroupStatsSample::name)
@@ -47,73 +47,77 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     "BROKER GROUP",
                     "brokerGroup",
                     GroupStatsSample::brokerGroup,
-                    ColumnLayout.PLAIN.atPosition(10).dropOrder(1))
-            .columnAndJson("LAG", "lag", row -> statistic(row, GroupFigures::getLag), ColumnLayout.SPARSE)
-            .json("lagSeconds", row -> statistic(row, any -> row.totalLag().oldestUnreadAgeSeconds()))
+                    ColumnLayout.PLAIN.atPosition(10).withHideOrder(1))
+            .columnAndJson("LAG", "lag", row -> groupStatIfAvailable(row, GroupFigures::getLag), ColumnLayout.SPARSE)
+            .json(
+                    "lagSeconds",
+                    row -> groupStatIfAvailable(row, any -> row.totalLag().oldestUnreadAgeSeconds()))
             .column("LAG TIME", row -> row.oldestUnreadAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
-            .json("lateAt", ListGroups::predictedLagTime)
+            .json("lateAt", ListGroups::predictedLagStartTime)
             .column(
                     "LAGGING AT",
-                    row -> predictedLagTime(row)
-                            .map(at ->
-                                    at.toEpochMilli() == row.group().atMillis() ? "now" : LocalTimeFormat.format(at)),
-                    ColumnLayout.SPARSE.dropOrder(10))
-            .json("inFlight", row -> statistic(row, GroupFigures::getInFlight))
+                    row -> predictedLagStartTime(row)
+                            .map(at -> at.toEpochMilli() == row.group().statisticsComputedAtMillis()
+                                    ? "now"
+                                    : LocalTimeFormat.format(at)),
+                    ColumnLayout.SPARSE.withHideOrder(10))
+            .json("inFlight", row -> groupStatIfAvailable(row, GroupFigures::getInFlight))
             // Show 0 messages in flight if no consumer is connected, because those messages are only waiting for
             // redelivery.
             .column(
                     "IN FLIGHT",
-                    row -> statistic(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
-                    ColumnLayout.SPARSE.dropOrder(4))
-            .json("pendingRetries", row -> retries(row).map(RetryBacklog::messages))
-            .json("dueRetries", row -> retries(row).map(RetryBacklog::dueCount))
-            .json("done", row -> statistic(row, GroupFigures::getDone))
-            .json("deletedUnread", row -> statistic(row, GroupFigures::getDeletedUnread))
+                    row -> groupStatIfAvailable(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
+                    ColumnLayout.SPARSE.withHideOrder(4))
+            .json("pendingRetries", row -> retryBacklogOf(row).map(RetryBacklog::messages))
+            .json("dueRetries", row -> retryBacklogOf(row).map(RetryBacklog::dueCount))
+            .json("done", row -> groupStatIfAvailable(row, GroupFigures::getDone))
+            .json("deletedUnread", row -> groupStatIfAvailable(row, GroupFigures::getDeletedUnread))
             .columnAndJson(
                     "CLIENTS",
                     "clients",
-                    row -> statistic(row, GroupFigures::getClients),
-                    ColumnLayout.SPARSE.dropOrder(6))
+                    row -> groupStatIfAvailable(row, GroupFigures::getClients),
+                    ColumnLayout.SPARSE.withHideOrder(6))
             .columnAndJson(
                     "DEAD LETTERS",
                     "deadLetters",
-                    row -> statistic(row, GroupFigures::getDeadLetters),
-                    ColumnLayout.SPARSE.dropOrder(5))
+                    row -> groupStatIfAvailable(row, GroupFigures::getDeadLetters),
+                    ColumnLayout.SPARSE.withHideOrder(5))
             .columnAndJson(
                     "TOPICS",
                     "topics",
-                    row -> statistic(row, GroupFigures::getTopicsList),
-                    ColumnLayout.SPARSE.dropOrder(2).wrapped())
-            .json("byTopic", row -> statistic(row, any -> TOPIC_LAG_FIELDS.toJsonArray(row.lagByTopic())))
+                    row -> groupStatIfAvailable(row, GroupFigures::getTopicsList),
+                    ColumnLayout.SPARSE.withHideOrder(2).wrapped())
+            .json("byTopic", row -> groupStatIfAvailable(row, any -> TOPIC_LAG_FIELDS.toJsonArray(row.lagByTopic())))
             .json(
                     "refusedFilters",
-                    row -> statistic(
+                    row -> groupStatIfAvailable(
                             row,
                             known -> DescribeGroup.REJECTED_FILTER_FIELDS.toJsonArray(known.getRefusedFiltersList())))
             .json(
                     "conflicts",
-                    row -> statistic(row, known -> DescribeGroup.CONFLICTS.toJsonArray(known.getConflictsList())))
+                    row -> groupStatIfAvailable(
+                            row, known -> DescribeGroup.MEMBER_CONFLICT_FIELDS.toJsonArray(known.getConflictsList())))
             .columnAndJson(
                     "CONSUMED/S",
                     "takenPerSecond",
                     row -> row.rate().map(Rate::consumeRate),
-                    ColumnLayout.SPARSE.atPosition(4).dropOrder(8))
+                    ColumnLayout.SPARSE.atPosition(4).withHideOrder(8))
             .columnAndJson(
                     "ARRIVING/S",
                     "arrivingPerSecond",
                     row -> row.rate().map(Rate::arrivalRate),
-                    ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
+                    ColumnLayout.SPARSE.atPosition(5).withHideOrder(7))
             .column(
                     "RETRIES",
-                    row -> retries(row).filter(RetryBacklog::hasMessages).map(RetryBacklog::messages),
-                    ColumnLayout.SPARSE.dropOrder(11))
+                    row -> retryBacklogOf(row).filter(RetryBacklog::hasMessages).map(RetryBacklog::messages),
+                    ColumnLayout.SPARSE.withHideOrder(11))
             .column(
                     "BACKOFF SINCE",
                     row -> row.lagByTopic().stream()
                             .flatMap(topic -> topic.allDeliveriesFailingSince().stream())
                             .min(Comparator.naturalOrder())
                             .map(LocalTimeFormat::format),
-                    ColumnLayout.SPARSE.dropOrder(9))
+                    ColumnLayout.SPARSE.withHideOrder(9))
             .columnAndJson(
                     "PAUSED UNTIL",
                     "pausedUntil",
@@ -123,7 +127,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     "REASON",
                     "pauseReason",
                     row -> row.group().pause().map(PausedGroup::getReason),
-                    ColumnLayout.SPARSE.dropOrder(3).wrapped());
+                    ColumnLayout.SPARSE.withHideOrder(3).wrapped());
 
     @Override
     public ListResult<GroupStatsSample> run(AdminClient admin, BrokerGroupFanOut fanOut) {
@@ -134,23 +138,23 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                 FIELDS);
     }
 
-    private static Optional<RetryBacklog> retries(GroupStatsSample row) {
+    private static Optional<RetryBacklog> retryBacklogOf(GroupStatsSample row) {
         return RetryBacklog.sum(
                 List.of(row.figures()), GroupFigures::hasPendingRetries, GroupFigures::getPendingRetries);
     }
 
-    private static <V> Optional<V> statistic(GroupStatsSample row, Function<GroupFigures, V> figure) {
-        return row.group().figures().map(figure);
+    private static <V> Optional<V> groupStatIfAvailable(GroupStatsSample row, Function<GroupFigures, V> figure) {
+        return row.group().statistics().map(figure);
     }
 
     /** Returns empty for an older broker without detailed topic statistics, whose value would be a misleading 0. */
-    private static Optional<Long> detailedStatistic(TopicLag topic, long figure) {
-        return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
+    private static Optional<Long> topicStatIfSupported(TopicLag topic, long figure) {
+        return topic.stats().hasDone() ? Optional.of(figure) : Optional.empty();
     }
 
-    private static Optional<Instant> predictedLagTime(GroupStatsSample row) {
+    private static Optional<Instant> predictedLagStartTime(GroupStatsSample row) {
         return row.rate()
                 .flatMap(Rate::timeUntilLagging)
-                .map(Instant.ofEpochMilli(row.group().atMillis())::plus);
+                .map(Instant.ofEpochMilli(row.group().statisticsComputedAtMillis())::plus);
     }
 }

@@ -21,7 +21,7 @@ public record ListResult<T>(String itemKind, List<T> items, OutputFields<T> fiel
 
     /** Formats the items as a table that is at most {@code width} characters wide. */
     public String renderTable(int width) {
-        return TextTable.of(fields.headings(), fields.cells(items), width);
+        return TextTable.render(fields.headings(), fields.cells(items), width);
     }
 
     public ObjectNode json(T item) {

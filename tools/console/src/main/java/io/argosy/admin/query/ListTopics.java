@@ -41,7 +41,8 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
 
         /** Returns the space that the topic takes in this broker group. */
         public TopicUsage usage() {
-            return new TopicUsage(topic.figures().filter(TopicFigures::hasSpace).map(TopicFigures::getSpace));
+            return new TopicUsage(
+                    topic.statistics().filter(TopicFigures::hasSpace).map(TopicFigures::getSpace));
         }
 
         /** Returns the space that the topic takes in all its broker groups. */
@@ -51,7 +52,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
 
         /** Returns a table cell about the space, which stays empty in a row without message counts. */
         private Optional<String> usageCell(Function<TopicUsage, String> text) {
-            return topic.figures().map(any -> text.apply(usage()));
+            return topic.statistics().map(any -> text.apply(usage()));
         }
 
         /** Returns the topic type. Older brokers report none, which means normal. */
@@ -76,49 +77,52 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
          * Extracts a value about the topic's previous retention period. Returns empty unless the retention was
          * shortened and the change has not taken effect yet.
          */
-        Optional<Long> oldRetentionValue(ToLongFunction<TopicInfo> value) {
+        Optional<Long> valueIfRetentionChangePending(ToLongFunction<TopicInfo> value) {
             return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
         }
     }
 
     public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson("TOPIC", "name", row -> row.topic.name())
-            .columnAndJson("BROKER GROUP", "brokerGroup", Row::brokerGroup, ColumnLayout.PLAIN.dropOrder(2))
+            .columnAndJson("BROKER GROUP", "brokerGroup", Row::brokerGroup, ColumnLayout.PLAIN.withHideOrder(2))
             .json("topicId", row -> row.topic.settings().getTopicId())
             .columnAndJson(
-                    "QUEUES", "queues", row -> row.topic.settings().getQueueCount(), ColumnLayout.PLAIN.dropOrder(6))
+                    "QUEUES",
+                    "queues",
+                    row -> row.topic.settings().getQueueCount(),
+                    ColumnLayout.PLAIN.withHideOrder(6))
             .json("retentionMillis", row -> row.topic.settings().getRetentionMillis())
             .column(
                     "RETENTION",
                     row -> Durations.format(row.topic.settings().getRetentionMillis()),
-                    ColumnLayout.PLAIN.dropOrder(3))
-            .json("oldRetentionMillis", row -> row.oldRetentionValue(TopicInfo::getOldRetentionMillis))
+                    ColumnLayout.PLAIN.withHideOrder(3))
+            .json("oldRetentionMillis", row -> row.valueIfRetentionChangePending(TopicInfo::getOldRetentionMillis))
             .columnAndJson(
                     "RETENTION FROM",
                     "retentionFrom",
-                    row -> row.oldRetentionValue(TopicInfo::getOldRetentionUntilMillis)
+                    row -> row.valueIfRetentionChangePending(TopicInfo::getOldRetentionUntilMillis)
                             .map(DeletedResource::toInstant),
-                    ColumnLayout.SPARSE.dropOrder(1))
-            .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.SPARSE.withHideOrder(1))
+            .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.withHideOrder(1))
             .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
             .column(
                     "RESERVE",
                     row -> Optional.of(row.topic.settings().getReserveBytes())
                             .filter(bytes -> bytes > 0)
                             .map(TextFormatting::formatSize),
-                    ColumnLayout.SPARSE.dropOrder(4))
+                    ColumnLayout.SPARSE.withHideOrder(4))
             .columnAndJson("TYPE", "type", Row::type)
-            .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.dropOrder(4))
+            .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.withHideOrder(4))
             .columnAndJson(
                     "MESSAGES",
                     "messages",
-                    row -> row.topic.figures().map(TopicFigures::getMessages),
+                    row -> row.topic.statistics().map(TopicFigures::getMessages),
                     ColumnLayout.SPARSE.atPosition(1))
             .columnAndJson(
                     "WRITTEN",
                     "written",
-                    row -> row.topic.figures().map(TopicFigures::getWritten),
-                    ColumnLayout.SPARSE.atPosition(2).dropOrder(5))
+                    row -> row.topic.statistics().map(TopicFigures::getWritten),
+                    ColumnLayout.SPARSE.atPosition(2).withHideOrder(5))
             .json(Row::usage, TopicUsage.JSON_FIELDS)
             .json("totalStoredBytes", row -> row.usageAcrossBrokerGroups().storedBytes())
             .json("totalUnreadBytes", row -> row.usageAcrossBrokerGroups().unreadBytes())
@@ -128,15 +132,15 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             .column(
                     "PROTECTED",
                     row -> row.usageCell(TopicUsage::formatUnreadProtection),
-                    ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
+                    ColumnLayout.SPARSE.atPosition(5).withHideOrder(7))
             .column(
                     "TOTAL STORED",
                     row -> row.totalUsage.map(TopicUsage::formatStoredBytes),
-                    ColumnLayout.SPARSE.dropOrder(1))
+                    ColumnLayout.SPARSE.withHideOrder(1))
             .column(
                     "TOTAL UNREAD",
                     row -> row.totalUsage.map(TopicUsage::formatUnreadBytes),
-                    ColumnLayout.SPARSE.dropOrder(1));
+                    ColumnLayout.SPARSE.withHideOrder(1));
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {

@@ -17,7 +17,7 @@ public record ListTransactions(boolean parkedOnly, int limit)
         implements ClusterQuery.Admin<ListResult<ListTransactions.Row>> {
 
     public record Row(TransactionInfo transaction, String brokerGroup) {
-        <V> Optional<V> leaderOnlyValue(V value) {
+        <V> Optional<V> valueIfReportedByLeader(V value) {
             return transaction.getWithoutLeader() ? Optional.empty() : Optional.of(value);
         }
     }
@@ -36,7 +36,7 @@ public record ListTransactions(boolean parkedOnly, int limit)
                     "MESSAGE ID",
                     "messageId",
                     row -> row.transaction.getMessageId(),
-                    ColumnLayout.PLAIN.atPosition(3).dropOrder(1))
+                    ColumnLayout.PLAIN.atPosition(3).withHideOrder(1))
             .json("keys", row -> row.transaction.getKeysList())
             .json("ageMillis", row -> row.transaction.getAgeMillis())
             .column("AGE", row -> Durations.format(Duration.ofSeconds(row.transaction.getAgeMillis() / 1000)))
@@ -44,13 +44,13 @@ public record ListTransactions(boolean parkedOnly, int limit)
             .columnAndJson(
                     "CHECKS",
                     "checks",
-                    row -> row.leaderOnlyValue(row.transaction.getChecks()),
-                    UNKNOWN_PLACEHOLDER_LAYOUT.dropOrder(2))
-            .json("nextCheckMillis", row -> row.leaderOnlyValue(row.transaction.getNextCheckMillis()))
+                    row -> row.valueIfReportedByLeader(row.transaction.getChecks()),
+                    UNKNOWN_PLACEHOLDER_LAYOUT.withHideOrder(2))
+            .json("nextCheckMillis", row -> row.valueIfReportedByLeader(row.transaction.getNextCheckMillis()))
             .column(
                     "NEXT",
-                    row -> row.leaderOnlyValue(nextCheckText(row.transaction.getNextCheckMillis())),
-                    UNKNOWN_PLACEHOLDER_LAYOUT.dropOrder(3))
+                    row -> row.valueIfReportedByLeader(nextCheckText(row.transaction.getNextCheckMillis())),
+                    UNKNOWN_PLACEHOLDER_LAYOUT.withHideOrder(3))
             .column("KEYS", row -> String.join(" ", row.transaction.getKeysList()), ColumnLayout.SPARSE);
 
     private static String nextCheckText(long millis) {

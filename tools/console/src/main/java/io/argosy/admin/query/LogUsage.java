@@ -25,17 +25,17 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .column(
                     "LOG LIMIT",
                     log -> TextFormatting.formatSize(log.space.getLimitBytes()),
-                    ColumnLayout.PLAIN.dropOrder(1))
+                    ColumnLayout.PLAIN.withHideOrder(1))
             .column(
                     "TRIMMED FROM",
                     log -> TextFormatting.formatSize(log.space.getTrimBytes()),
-                    ColumnLayout.PLAIN.dropOrder(2))
+                    ColumnLayout.PLAIN.withHideOrder(2))
             .column(
                     "RESERVE POOL USED",
                     log -> log.spaceIfReservePoolExists()
                             .map(pool -> TextFormatting.formatSize(pool.getPoolUsedBytes()) + " of "
                                     + TextFormatting.formatSize(pool.getPoolBytes())),
-                    ColumnLayout.SPARSE.dropOrder(3));
+                    ColumnLayout.SPARSE.withHideOrder(3));
 
     /** Returns the logs that the rows of a topic listing report, sorted by broker group. */
     public static List<LogUsage> of(List<ListTopics.Row> rows) {

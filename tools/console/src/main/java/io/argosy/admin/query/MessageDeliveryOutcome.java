@@ -33,7 +33,7 @@ public record MessageDeliveryOutcome(
     private static final String DEAD_LETTER = "DEAD_LETTER";
 
     public static final OutputFields<MessageDeliveryOutcome> FIELDS = new OutputFields<MessageDeliveryOutcome>()
-            .json(MessageDeliveryOutcome::fate, MessageTraceFormat.FATES)
+            .json(MessageDeliveryOutcome::fate, MessageTraceFormat.DELIVERY_OUTCOME_FIELDS)
             .json("deadLetters", outcome -> Optional.of(outcome.deadLetterCount).filter(count -> count > 0))
             .jsonIfSet("failure", MessageDeliveryOutcome::failure)
             .json("wasDone", outcome -> Optional.of(true).filter(yes -> outcome.previouslyAcknowledged))

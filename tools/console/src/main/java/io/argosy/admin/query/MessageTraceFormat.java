@@ -11,18 +11,18 @@ import java.util.Optional;
 /** Formats the events in a message's history, and its state in each consumer group, as text and JSON. */
 public final class MessageTraceFormat {
 
-    private static final OutputFields<MessagePlace> PLACE = new OutputFields<MessagePlace>()
+    private static final OutputFields<MessagePlace> POSITION_FIELDS = new OutputFields<MessagePlace>()
             .json("topic", MessagePlace::getTopic)
             .json("queueId", MessagePlace::getQueueId)
             .json("queueOffset", place -> place.hasOffset() ? Optional.of(place.getOffset()) : Optional.empty());
 
-    static final OutputFields<LifeEvent> EVENTS = new OutputFields<LifeEvent>()
+    static final OutputFields<LifeEvent> EVENT_FIELDS = new OutputFields<LifeEvent>()
             .json("at", event -> formatTime(event.getMillis()))
             .json("what", LifeEvent::getWhat)
             .json("logIndex", LifeEvent::getLogIndex)
             .json("term", LifeEvent::getTerm)
-            .json(LifeEvent::getPlace, PLACE)
-            .json("to", event -> event.hasTo() ? Optional.of(PLACE.json(event.getTo())) : Optional.empty())
+            .json(LifeEvent::getPlace, POSITION_FIELDS)
+            .json("to", event -> event.hasTo() ? Optional.of(POSITION_FIELDS.json(event.getTo())) : Optional.empty())
             .jsonIfSet("group", LifeEvent::getGroup)
             .jsonIfSet("client", LifeEvent::getClient)
             .jsonIfSet("reason", LifeEvent::getReason)
@@ -37,10 +37,10 @@ public final class MessageTraceFormat {
                             : Optional.empty())
             .json("text", MessageTraceFormat::describe);
 
-    static final OutputFields<MessageFate> FATES = new OutputFields<MessageFate>()
+    static final OutputFields<MessageFate> DELIVERY_OUTCOME_FIELDS = new OutputFields<MessageFate>()
             .json("name", MessageFate::getGroup)
             .json("state", MessageFate::getState)
-            .json(MessageFate::getPlace, PLACE)
+            .json(MessageFate::getPlace, POSITION_FIELDS)
             .jsonIfSet("client", MessageFate::getClient)
             .json("attempts", fate -> Optional.of(fate.getAttempts()).filter(count -> count > 0))
             .jsonIfSet("until", fate -> formatEndTime(fate.getUntilMillis()))

@@ -23,12 +23,12 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
     public static final OutputFields<MessageWithOutcomes> FIELDS = new OutputFields<MessageWithOutcomes>()
             .column("ID", found -> found.message.id(), ColumnLayout.HANDLE.atPosition(3))
             .column("TOPIC", found -> found.message.topic())
-            .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.dropOrder(2))
+            .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.withHideOrder(2))
             .column("OUTCOME", MessageWithOutcomes::outcomeSummary, ColumnLayout.PLAIN.wrapped())
             .column(
                     "BODY",
                     found -> found.message.body(),
-                    ColumnLayout.PLAIN.dropOrder(1).wrapped())
+                    ColumnLayout.PLAIN.withHideOrder(1).wrapped())
             .json(MessageWithOutcomes::message, DisplayMessage.FIELDS)
             .json("outcomes", found -> found.outcomes.map(MessageDeliveryOutcome.FIELDS::toJsonArray));
 
@@ -36,7 +36,7 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
      * Looks up what happened to each message in its consumer groups. Handles one message at a time, because each lookup
      * searches the log. Messages not reached within {@code timeout} get no outcomes.
      */
-    public static List<MessageWithOutcomes> of(
+    public static List<MessageWithOutcomes> fetchDeliveryOutcomes(
             List<DisplayMessage> messages, AdminClient admin, List<Group> asked, Duration timeout) {
         long endNanos = System.nanoTime() + timeout.toNanos();
         Map<String, Group> groups = asked.stream().collect(Collectors.toMap(Group::name, group -> group));

@@ -54,7 +54,7 @@ final class StoredDataHealthCheck {
         StoredDataHealthCheck check = new StoredDataHealthCheck(admin);
         List<Group> led = observed.stream()
                 .filter(replica ->
-                        replica.problem().isEmpty() && replica.role(observed).equals("LEADER"))
+                        replica.queryError().isEmpty() && replica.role(observed).equals("LEADER"))
                 .map(ObservedReplica::group)
                 .distinct()
                 .toList();
@@ -112,7 +112,7 @@ final class StoredDataHealthCheck {
         issues.add(new HealthIssue(
                 HealthIssueKind.PARKED,
                 "",
-                (more ? "At least " : "") + TextFormatting.count(parked.size(), "transaction")
+                (more ? "At least " : "") + TextFormatting.formatCount(parked.size(), "transaction")
                         + (parked.size() == 1
                                 ? " is waiting for a commit or rollback, open for "
                                 : " are waiting for a commit or rollback, the oldest open for ")
@@ -164,9 +164,9 @@ final class StoredDataHealthCheck {
         List<GroupMeasurements> measurements = new ArrayList<>();
         AggregatedGroupStats.byConsumerGroup(rows)
                 .forEach((name, its) -> measurements.add(GroupMeasurements.of(name, AggregatedGroupStats.of(its))));
-        List<DeadLetterTotals> deadLetters = CountDeadLetters.totalsByGroup(
-                queryAll(led, "dead letters", brokerGroup -> new CountDeadLetters("").countIn(admin, brokerGroup)));
-        issues.addAll(ConsumerGroupHealthRules.of(measurements, deadLetters));
+        List<DeadLetterTotals> deadLetters = CountDeadLetters.totalsByGroup(queryAll(
+                led, "dead letters", brokerGroup -> new CountDeadLetters("").countInBrokerGroup(admin, brokerGroup)));
+        issues.addAll(ConsumerGroupHealthRules.findIssues(measurements, deadLetters));
     }
 
     /** Queries in parallel and concatenates the results. A failed query becomes a health issue. */

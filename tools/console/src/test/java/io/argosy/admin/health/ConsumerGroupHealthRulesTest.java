@@ -19,7 +19,7 @@ class ConsumerGroupHealthRulesTest {
     private final ObjectNode row = row().put("lag", 5000).put("lagSeconds", 90).put("clients", 2);
     private final List<JsonNode> rows = new ArrayList<>(List.of(row));
     private final ObjectNode description = JsonDocuments.newObject();
-    private final List<DisconnectedConsumer> disconnected = new ArrayList<>();
+    private final List<DisconnectedConsumer> disconnectedConsumers = new ArrayList<>();
     private String name = "g";
 
     private static ObjectNode row() {
@@ -37,7 +37,7 @@ class ConsumerGroupHealthRulesTest {
 
     private GroupMeasurements singleSample() {
         return GroupMeasurements.of(name, AggregatedGroupStats.of(Samples.mapItems(rows, Samples::groupRow)))
-                .withDetails(disconnected, Samples.description(description));
+                .withDetails(disconnectedConsumers, Samples.description(description));
     }
 
     private GroupMeasurements withRates(double consumeRate, double arrivalRate) {
@@ -57,12 +57,12 @@ class ConsumerGroupHealthRulesTest {
         row.put("lag", 20).put("lagSeconds", 2);
 
         assertThat(issueKinds(withRates(100, 100))).containsExactly("KEEPS");
-        assertThat(ConsumerGroupHealthRules.of(List.of(withRates(100, 100)), List.of()))
+        assertThat(ConsumerGroupHealthRules.findIssues(List.of(withRates(100, 100)), List.of()))
                 .isEmpty();
     }
 
     @Test
-    void pendingRetriesAreSummedOverTheBrokerGroupsThatCountThem() {
+    void pendingRetriesAreSummedOverReportingBrokerGroups() {
         row.put("lag", 0).put("lagSeconds", 0).put("clients", 0).put("pendingRetries", 0);
         assertThat(singleSample().stats().retries()).contains(new RetryBacklog(0, 0));
         assertThat(issueKinds(singleSample())).containsExactly("KEEPS");
@@ -72,7 +72,7 @@ class ConsumerGroupHealthRulesTest {
         row.put("pendingRetries", 20);
         rows.add(row().put("pendingRetries", 5).put("dueRetries", 3));
 
-        assertThat(singleSample().state()).isEqualTo(ConsumerGroupHealth.FAILING);
+        assertThat(singleSample().healthState()).isEqualTo(ConsumerGroupHealth.FAILING);
         assertThat(explain(singleSample()))
                 .extracting(HealthIssue::description)
                 .containsExactly("25 messages failed on remoting consumers and are waiting for a retry (3 due now).");
@@ -126,7 +126,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void slowGroupStartsLaggingAtThePredictedTime() {
+    void lagForecastPredictsWhenASlowGroupReachesTheLagThreshold() {
         GroupMeasurements measurements = GroupMeasurements.fromSamples("g", statsAfter(597), statsAfter(600), 3);
 
         int then = 600 + (int) Math.round(measurements.secondsUntilLagging(300).orElseThrow());
@@ -149,7 +149,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void noLagForecastWithoutRatesOrWhenCatchingUpPausedOrBackingOff() {
+    void lagForecastIsOmittedIfRatesAreUnknownOrTheGroupIsCatchingUpOrSuspended() {
         ObjectNode orders = addTopic(row, "orders", 5_000, 100, true);
         assertThat(withRates(0, 100).secondsUntilLagging(900)).hasValue(800);
         assertThat(singleSample().secondsUntilLagging(900)).isEmpty();
@@ -183,13 +183,13 @@ class ConsumerGroupHealthRulesTest {
             assertThat(explain(singleSample()).get(0).suggestedFix()).contains(shown);
             row.remove("pausedUntil");
         }
-        assertThat(TextFormatting.trailingArgs("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
+        assertThat(TextFormatting.quoteTrailingShellArgs("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
     }
 
     @Test
     void backlogWithoutConsumersNamesTheLastDisconnectedConsumer() {
         row.put("clients", 0);
-        disconnected.add(new DisconnectedConsumer("worker-7", Instant.EPOCH, false));
+        disconnectedConsumers.add(new DisconnectedConsumer("worker-7", Instant.EPOCH, false));
 
         assertThat(explain(singleSample()))
                 .singleElement()
@@ -199,11 +199,11 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void growingLagIsAttributedToDisconnectedConsumers() {
-        disconnected.add(new DisconnectedConsumer("replaced", Instant.EPOCH, false));
+        disconnectedConsumers.add(new DisconnectedConsumer("replaced", Instant.EPOCH, false));
         assertThat(issueKinds(withRates(675, 1658))).containsExactly("GROWS");
 
-        disconnected.add(new DisconnectedConsumer("a", Instant.EPOCH, true));
-        disconnected.add(new DisconnectedConsumer("b", Instant.EPOCH, true));
+        disconnectedConsumers.add(new DisconnectedConsumer("a", Instant.EPOCH, true));
+        disconnectedConsumers.add(new DisconnectedConsumer("b", Instant.EPOCH, true));
 
         assertThat(issueKinds(withRates(675, 1658))).containsExactly("FEWER");
         assertThat(explain(withRates(675, 1658)).get(0).description())
@@ -216,7 +216,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void shortSampleCannotDistinguishSlowFromStalled() {
+    void groupWithoutAcksInAShortSampleIsReportedAsLaggingNotStalled() {
         assertThat(issueKinds(singleSample().withRates(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
                 .containsExactly("LATE");
     }
@@ -270,7 +270,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void inFlightMessagesCountAsLagIfTheRateIsTooLow() {
+    void inFlightMessagesCountAsLagIfConsumptionIsSlowerThanProduction() {
         row.put("lag", 20).put("inFlight", 20).put("lagSeconds", 25).put("clients", 1);
 
         assertThat(issueKinds(withRates(0.7, 0.7))).as("20 threads, 30 s each").containsExactly("KEEPS");
@@ -278,12 +278,12 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void listReportsFailingMessagesAndOfflineFiltersBeforeLag() {
+    void failingMessagesAndFiltersWithoutConsumersAreReportedBeforeLag() {
         addTopic(row, "orders", 2, 3, true).put("inFlight", 2).put("failing", 2);
         addTopic(row, "parcels", 12, 3, true).put("absentFilters", 1);
         addTopic(row, "busy", 40, 0.2, true).put("absentFilters", 1);
 
-        assertThat(ConsumerGroupHealthRules.of(
+        assertThat(ConsumerGroupHealthRules.findIssues(
                         List.of(GroupMeasurements.of(
                                 name, AggregatedGroupStats.of(Samples.mapItems(rows, Samples::groupRow)))),
                         List.of()))
@@ -291,7 +291,7 @@ class ConsumerGroupHealthRulesTest {
                 .containsExactly(
                         "FAILING 2 messages of orders have failed and are being retried.",
                         "ABSENT_FILTER A filter of parcels has no connected consumer, which may be why 12 messages are waiting.");
-        assertThat(singleSample().state().isLagging()).isTrue();
+        assertThat(singleSample().healthState().isLagging()).isTrue();
         assertThat(issueKinds(singleSample()))
                 .as("the description counts no waiting messages")
                 .containsExactly("FAILING");
@@ -336,7 +336,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void topicReadInAnotherBrokerGroupIsNotAbandoned() {
+    void topicConsumedInAnyBrokerGroupIsNotReportedAsAbandoned() {
         addTopic(row, "orders", 0, 0, true);
         ObjectNode other = row().put("clients", 0);
         addTopic(other, "orders", 70, 90, false);

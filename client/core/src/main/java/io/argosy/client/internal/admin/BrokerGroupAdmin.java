@@ -48,10 +48,10 @@ public interface BrokerGroupAdmin {
     /**
      * One entry of a topic listing.
      *
-     * @param figures the topic's statistics; empty if the broker group has no leader or runs an older version
+     * @param statistics the topic's statistics; empty if the broker group has no leader or runs an older version
      * @param log the space in the broker group's log; also empty if the caller may not describe the cluster
      */
-    record ListedTopic(TopicInfo settings, Optional<TopicFigures> figures, Optional<LogSpace> log) {
+    record ListedTopic(TopicInfo settings, Optional<TopicFigures> statistics, Optional<LogSpace> log) {
         public ListedTopic(TopicInfo settings, Optional<TopicFigures> figures) {
             this(settings, figures, Optional.empty());
         }
@@ -64,11 +64,15 @@ public interface BrokerGroupAdmin {
     /**
      * One entry of a consumer group listing.
      *
-     * @param figures the group's statistics, such as its lag; empty if the broker group has no leader or runs an older
+     * @param statistics the group's statistics, such as its lag; empty if the broker group has no leader or runs an older
      *     version
-     * @param atMillis when the leader computed the statistics
+     * @param statisticsComputedAtMillis when the leader computed the statistics
      */
-    record ListedGroup(String name, Optional<PausedGroup> pause, Optional<GroupFigures> figures, long atMillis) {}
+    record ListedGroup(
+            String name,
+            Optional<PausedGroup> pause,
+            Optional<GroupFigures> statistics,
+            long statisticsComputedAtMillis) {}
 
     <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request);
 

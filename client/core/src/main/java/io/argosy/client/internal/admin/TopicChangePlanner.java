@@ -64,7 +64,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
     }
 
     /** Returns the reason why the change is invalid, or empty if it is valid. */
-    public Optional<String> problem() {
+    public Optional<String> validationError() {
         if (topicInfoByBrokerGroup.size() > 1
                 && change.getType() == TopicType.TOPIC_TYPE_FIFO
                 && topicInfoByBrokerGroup.values().stream().anyMatch(topic -> topic.getType() != change.getType())) {
@@ -79,7 +79,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
     }
 
     /** Returns one request for each broker group that hosts the topic, by the group's name. */
-    public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
+    public SortedMap<String, AlterTopicRequest> requestsByBrokerGroup(long nowMillis) {
         Iterator<Integer> grown = TopicPlacementPolicy.queueCountsAfterGrowth(queueCounts(), change.getQueueCount())
                 .iterator();
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();

@@ -52,7 +52,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private static final Logger log = LoggerFactory.getLogger(AccumulatingBatchSender.class);
 
     /** The approximate memory overhead of an accepted message, which is mostly its future. */
-    public static final int OVERHEAD_BYTES = 64;
+    public static final int PER_MESSAGE_OVERHEAD_BYTES = 64;
 
     /** The normal size limit of a produce request that combines the batches of several queues. */
     private static final int MULTI_QUEUE_REQUEST_BYTES_MAX = 64 << 10;
@@ -67,7 +67,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * The size limit of a produce request that combines many small batches. It is one eighth of the producer's default
      * limit on bytes in flight, because eight requests may be in flight by default.
      */
-    private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
+    private static final int COMBINED_REQUEST_BYTES_MAX = 512 << 10;
 
     private static final long FAILOVER_CHECK_MILLIS = 100;
 
@@ -110,7 +110,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * {@link #add}.
      */
     public TopicSendBacklogs newTopicBacklogs(TopicRoute route) {
-        TopicSendBacklogs topic = new TopicSendBacklogs(route.topic(), firstQueueSeed, link.nanoTime(), link::isDown);
+        TopicSendBacklogs topic =
+                new TopicSendBacklogs(route.topic(), firstQueueSeed, link.nanoTime(), link::isBrokerGroupDown);
         updateRoute(topic, route);
         return topic;
     }
@@ -176,12 +177,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             QueueSendBacklog backlog = chooseQueue(topic, message);
             SendBatch open = backlog.queuedSends.peekLast();
             if (!link.supportsBatchVersion2(backlog.queue.group())
-                    || (open != null && canAppend(open, messageBytes) && !open.messages.acceptsDueTime(dueMillis))) {
+                    || (open != null
+                            && canAppend(open, messageBytes)
+                            && !open.batchBuilder.acceptsDueTime(dueMillis))) {
                 return false;
             }
             SendBatch batch = append(backlog, messageBytes);
             batch.add(message, listener, heldBytes);
-            batch.messages.setDueTime(dueMillis);
+            batch.batchBuilder.setDueTime(dueMillis);
             outgoing = onMessageAdded(batch, message);
         } finally {
             lock.unlock();
@@ -197,7 +200,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private List<InFlightLimiter.Request> onMessageAdded(SendBatch batch, Message message) {
         batch.allowsAnyQueue &= Partitioner.allowsAnyQueue(message);
         if (batch.backlog.topic.isIdle()) {
-            makeReady(batch.backlog);
+            markReadyToSend(batch.backlog);
         } else {
             markReadyIfDue(batch.backlog);
         }
@@ -232,12 +235,12 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             long now = link.nanoTime();
             open = new SendBatch(backlog, bufferPool.acquire(), now, now + deliveryTimeoutNanos, flushTracker);
             backlog.queuedSends.add(open);
-            incompleteBatches.add(open.link);
+            incompleteBatches.add(open.listNode);
             if (backlog.topic.hasOtherBrokerGroup(backlog)) {
                 scheduleFailoverCheck();
             }
         }
-        backlog.assignedMessages++;
+        backlog.assignedMessageCount++;
         return open;
     }
 
@@ -250,7 +253,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         // Reading the clock would cost as much as adding the message. So use the time of the last periodic timeout
         // check as an approximation of the current time.
         return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
-                && lastExpiryCheckNanos - open.createdNanos <= expiryMarginNanos;
+                && lastExpiryCheckNanos - open.createdNanos <= deliveryDeadlineMarginNanos;
     }
 
     private boolean isFull(SendBatch batch) {
@@ -274,20 +277,20 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     @Override
-    protected void linger(QueueSendBacklog backlog, long nanos) {
+    protected void startLinger(QueueSendBacklog backlog, long nanos) {
         if (backlog.state == SendLane.State.IDLE) {
             backlog.state = SendLane.State.LINGERING;
-            backlog.topic.lingeringQueues.add(backlog.link);
+            backlog.topic.lingeringQueues.add(backlog.listNode);
             armLingerTimer(backlog.topic, nanos);
         }
     }
 
     @Override
-    protected void makeReady(QueueSendBacklog backlog) {
-        backlog.topic.lingeringQueues.remove(backlog.link);
+    protected void markReadyToSend(QueueSendBacklog backlog) {
+        backlog.topic.lingeringQueues.remove(backlog.listNode);
         backlog.state = SendLane.State.READY;
         backlog.topic.busyQueueCount++;
-        backlog.topic.readyQueues.add(backlog.link);
+        backlog.topic.readyQueues.add(backlog.listNode);
         readyTopics.add(backlog.topic);
     }
 
@@ -298,7 +301,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     private void onLingerExpired(TopicSendBacklogs topic) {
-        updateAndSend(() -> {
+        runLockedThenSendReady(() -> {
             topic.lingerTimerArmed = false;
             while (!topic.lingeringQueues.isEmpty()) {
                 QueueSendBacklog oldest = topic.lingeringQueues.first();
@@ -307,7 +310,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                     armLingerTimer(topic, leftNanos);
                     break;
                 }
-                makeReady(oldest);
+                markReadyToSend(oldest);
             }
         });
     }
@@ -322,30 +325,30 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean bufferReusable) {}
 
     /**
-     * One produce request, which carries one or more batches. Its {@code pendingCount} field counts the batches still in
+     * One produce request, which carries one or more batches. Its {@code pendingBatchCount} field counts the batches still in
      * flight, and is guarded by the sender's lock.
      */
     private final class Request implements InFlightLimiter.Request {
         private final List<LabeledBatch> batches = new ArrayList<>(1);
         private long sizeBytes;
-        private int pendingCount;
+        private int pendingBatchCount;
 
         /**
          * The batches that the broker has acknowledged, and whose send listeners have not been called yet. Guarded by
          * this request's monitor.
          */
-        private List<StoredBatch> stored = List.of();
+        private List<StoredBatch> storedBatches = List.of();
 
-        synchronized void addStored(StoredBatch batch) {
-            if (stored.isEmpty()) {
-                stored = new ArrayList<>(batches.size());
+        synchronized void addStoredBatch(StoredBatch batch) {
+            if (storedBatches.isEmpty()) {
+                storedBatches = new ArrayList<>(batches.size());
             }
-            stored.add(batch);
+            storedBatches.add(batch);
         }
 
-        synchronized List<StoredBatch> takeStored() {
-            List<StoredBatch> taken = stored;
-            stored = List.of();
+        synchronized List<StoredBatch> takeStoredBatches() {
+            List<StoredBatch> taken = storedBatches;
+            storedBatches = List.of();
             return taken;
         }
 
@@ -379,36 +382,36 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         QueueSendBacklog first = topic.readyQueues.first();
         QueueSendBacklog next = first;
         do {
-            SendBatch batch = takeFirst(next);
+            SendBatch batch = takeFirstBatch(next);
             request.batches.add(new LabeledBatch(batch, headerFor(next, batch)));
             request.sizeBytes += batch.sizeBytes();
             if (topic.readyQueues.isEmpty() && !topic.lingeringQueues.isEmpty()) {
                 QueueSendBacklog oldest = topic.lingeringQueues.first();
-                if (canShareRequest(oldest, first, request)) {
-                    makeReady(oldest);
+                if (canAddBatchToRequest(oldest, first, request)) {
+                    markReadyToSend(oldest);
                 }
             }
             next = topic.readyQueues.isEmpty() ? null : topic.readyQueues.first();
-        } while (next != null && canShareRequest(next, first, request));
+        } while (next != null && canAddBatchToRequest(next, first, request));
         readyTopics.remove(topic);
         if (next != null) {
             readyTopics.add(topic);
         }
         topic.lastSentNanos = link.nanoTime();
-        request.pendingCount = request.batches.size();
+        request.pendingBatchCount = request.batches.size();
         return request;
     }
 
-    private static boolean canShareRequest(QueueSendBacklog next, QueueSendBacklog first, Request request) {
-        int smallBytesMax = Math.min(SMALL_BATCHES_BYTES_MAX, (request.batches.size() + 1) * SMALL_BATCH_BYTES);
+    private static boolean canAddBatchToRequest(QueueSendBacklog next, QueueSendBacklog first, Request request) {
+        int smallBytesMax = Math.min(COMBINED_REQUEST_BYTES_MAX, (request.batches.size() + 1) * SMALL_BATCH_BYTES);
         int bytesMax = Math.max(MULTI_QUEUE_REQUEST_BYTES_MAX, smallBytesMax);
         return next.queue.group().equals(first.queue.group())
                 && request.batches.size() < InboundProduceRequest.BATCHES_MAX
-                && request.sizeBytes + next.queuedSends.element().messages.sizeBytes() <= bytesMax;
+                && request.sizeBytes + next.queuedSends.element().batchBuilder.sizeBytes() <= bytesMax;
     }
 
-    private SendBatch takeFirst(QueueSendBacklog backlog) {
-        backlog.topic.readyQueues.remove(backlog.link);
+    private SendBatch takeFirstBatch(QueueSendBacklog backlog) {
+        backlog.topic.readyQueues.remove(backlog.listNode);
         backlog.state = SendLane.State.IN_FLIGHT;
         SendBatch batch = backlog.queuedSends.remove();
         if (backlog.equals(backlog.topic.stickyQueue) && backlog.queuedSends.isEmpty()) {
@@ -422,20 +425,21 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             batch.assignMessageIds(producerId, link.settings().clock().millis(), messageIdCounter);
             messageIdCounter += batch.count();
         }
-        return batch.header(++backlog.sequence);
+        return batch.header(++backlog.lastBatchSequence);
     }
 
     private OutgoingBatch toOutgoingBatch(Request request, LabeledBatch outgoing) {
         SendBatch batch = outgoing.batch;
-        Supplier<SealedBatch> sealed = () -> batch.messages.seal(outgoing.header, options.compression());
+        Supplier<SealedBatch> sealed = () -> batch.batchBuilder.seal(outgoing.header, options.compression());
         return new OutgoingBatch(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.BatchCallback() {
             @Override
             public void onStored(long baseOffset, int topicId, boolean untouched) {
-                request.addStored(new StoredBatch(batch, baseOffset, topicId, untouched && !batch.sentBefore));
+                request.addStoredBatch(
+                        new StoredBatch(batch, baseOffset, topicId, untouched && !batch.sentAtLeastOnce));
             }
 
             @Override
-            public void onResponseEnd() {
+            public void onAllBatchResultsReported() {
                 completeStoredBatches(request);
             }
 
@@ -470,13 +474,13 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * this in one step takes the lock, and wakes a blocked sending thread, only once.
      */
     private void completeStoredBatches(Request request) {
-        List<StoredBatch> stored = request.takeStored();
+        List<StoredBatch> stored = request.takeStoredBatches();
         if (stored.isEmpty()) {
             return;
         }
         List<SendBatch> batches = stored.stream().map(StoredBatch::batch).toList();
         releaseBuffer(batches);
-        updateAndSend(() -> stored.forEach(batch -> finishBatch(request, batch.batch, batch.bufferReusable)));
+        runLockedThenSendReady(() -> stored.forEach(batch -> finishBatch(request, batch.batch, batch.bufferReusable)));
         runCallbacks(
                 batches,
                 () -> stored.forEach(
@@ -486,7 +490,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
         log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
         producerCallbacks.releaseBuffer(batch.bufferedBytes());
-        updateAndSend(() -> finishBatch(request, batch, false));
+        runLockedThenSendReady(() -> finishBatch(request, batch, false));
         ArgosyException exception = producerCallbacks.toException(failure);
         runCallbacks(List.of(batch), () -> batch.completeWithFailure(producerCallbacks, exception));
     }
@@ -498,11 +502,12 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private void reroute(Request request, SendBatch batch, CallFailure failure) {
         // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If the batch may
         // go to any queue, try queue 0, which always exists.
-        if (batch.allowsAnyQueue && requeue(request, batch, failure, from -> from.topic.fallbackQueue(from))) {
+        if (batch.allowsAnyQueue
+                && requeue(request, batch, failure, from -> from.topic.substituteForRemovedQueue(from))) {
             return;
         }
         link.staleRoutes()
-                .refreshForRetry(batch.backlog.topic.topic, batch.routeRetries++, batch.deadlineNanos)
+                .refreshForRetry(batch.backlog.topic.topic, batch.staleRouteRetryCount++, batch.deadlineNanos)
                 .thenAccept(retry -> {
                     if (!retry || !requeue(request, batch, failure, from -> reassignQueue(batch))) {
                         failBatch(request, batch, failure);
@@ -520,10 +525,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         // Do not move a batch of delayed or transactional messages until the target broker group is known to support
         // version 2 of the batch format. The client learns that shortly after it learns the route.
         Optional<QueueSendBacklog> target = from.topic
-                .retryQueue(batch)
-                .map(to -> !batch.messages.hasDelayedOrHalfMessages() || link.supportsBatchVersion2(to.queue.group())
-                        ? to
-                        : from);
+                .chooseQueueForRetry(batch)
+                .map(to ->
+                        !batch.batchBuilder.hasDelayedOrHalfMessages() || link.supportsBatchVersion2(to.queue.group())
+                                ? to
+                                : from);
         if (!batch.allowsAnyQueue && target.isPresent() && !target.get().equals(from)) {
             while (!from.queuedSends.isEmpty()) {
                 moveBatch(from.queuedSends.removeLast(), target.get());
@@ -541,9 +547,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     private void finishBatch(Request request, SendBatch batch, boolean untouched) {
         clearInFlight(request, batch);
-        incompleteBatches.remove(batch.link);
+        incompleteBatches.remove(batch.listNode);
         if (untouched) {
-            bufferPool.release(batch.messages.bodiesArray());
+            bufferPool.release(batch.batchBuilder.bodiesArray());
         }
         markReadyIfDue(batch.backlog);
     }
@@ -551,8 +557,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private void clearInFlight(Request request, SendBatch batch) {
         batch.backlog.state = SendLane.State.IDLE;
         batch.backlog.topic.busyQueueCount--;
-        request.pendingCount--;
-        if (request.pendingCount == 0) {
+        request.pendingBatchCount--;
+        if (request.pendingBatchCount == 0) {
             limiter.releaseRequest(this);
         }
         limiter.releaseBytes(batch.sizeBytes());
@@ -563,7 +569,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private void scheduleFailoverCheck() {
         if (!failoverCheckScheduled) {
             failoverCheckScheduled =
-                    link.trySchedule(FAILOVER_CHECK_MILLIS, () -> updateAndSend(this::failOverBatches));
+                    link.trySchedule(FAILOVER_CHECK_MILLIS, () -> runLockedThenSendReady(this::failOverBatches));
         }
     }
 
@@ -600,7 +606,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                 .topic
                 .failoverTarget(batch.backlog)
                 .filter(to ->
-                        !batch.messages.hasDelayedOrHalfMessages() || link.supportsBatchVersion2(to.queue.group()));
+                        !batch.batchBuilder.hasDelayedOrHalfMessages() || link.supportsBatchVersion2(to.queue.group()));
     }
 
     private void moveBatch(SendBatch batch, QueueSendBacklog to) {
@@ -620,7 +626,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             CallFailure failure,
             Function<QueueSendBacklog, Optional<QueueSendBacklog>> target) {
         AtomicBoolean moved = new AtomicBoolean();
-        updateAndSend(() -> {
+        runLockedThenSendReady(() -> {
             QueueSendBacklog from = batch.backlog;
             if (closed || failure.kind() == CallFailure.Kind.CLOSED || link.nanoTime() - batch.deadlineNanos >= 0) {
                 return;
@@ -631,7 +637,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             }
             clearInFlight(request, batch);
             batch.needsFailover = false;
-            batch.sentBefore = true;
+            batch.sentAtLeastOnce = true;
             moveBatch(batch, to.get());
             markReadyIfDue(from);
             moved.set(true);
@@ -640,14 +646,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     @Override
-    protected List<SendBatch> takeUnsent(Predicate<SendBatch> meant) {
+    protected List<SendBatch> takeUnsentMessages(Predicate<SendBatch> meant) {
         List<SendBatch> taken = new ArrayList<>(0);
         for (SendBatch batch : incompleteBatches) {
             if (!meant.test(batch)) {
                 break; // The list is oldest first, so no later batch can match either.
             }
             if (batch.backlog.queuedSends.remove(batch)) {
-                incompleteBatches.remove(batch.link);
+                incompleteBatches.remove(batch.listNode);
                 markIdleIfEmpty(batch.backlog);
                 taken.add(batch);
             }
@@ -661,12 +667,12 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         }
         if (backlog.state == SendLane.State.READY) {
             backlog.topic.busyQueueCount--;
-            backlog.topic.readyQueues.remove(backlog.link);
+            backlog.topic.readyQueues.remove(backlog.listNode);
             if (backlog.topic.readyQueues.isEmpty()) {
                 readyTopics.remove(backlog.topic);
             }
         }
-        backlog.topic.lingeringQueues.remove(backlog.link);
+        backlog.topic.lingeringQueues.remove(backlog.listNode);
         backlog.state = SendLane.State.IDLE;
     }
 
@@ -675,7 +681,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         for (SendBatch batch : incompleteBatches) {
             batch.skipsLinger = true;
             if (batch.backlog.state == SendLane.State.LINGERING) {
-                makeReady(batch.backlog);
+                markReadyToSend(batch.backlog);
             }
         }
     }

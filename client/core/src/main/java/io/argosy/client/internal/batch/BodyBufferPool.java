@@ -7,14 +7,14 @@ import java.util.Deque;
 /** A pool of the arrays that hold the message bodies of batches. Guarded by the lock of {@link InFlightLimiter}. */
 final class BodyBufferPool {
 
-    private static final int POOLED_MAX = 16;
+    private static final int POOLED_BUFFERS_MAX = 16;
     private static final int INITIAL_BYTES = 4 << 10;
 
     /**
      * The pool size up to which small arrays are kept for reuse. An array is small if it never grew beyond its initial
      * size. The limit is high because, with many queues, one broker response frees hundreds of small arrays.
      */
-    private static final int SMALL_POOLED_MAX = 2048;
+    private static final int POOLED_SMALL_BUFFERS_MAX = 2048;
 
     private final int pooledBytesMax;
     private final Deque<byte[]> freeBuffers = new ArrayDeque<>();
@@ -38,7 +38,7 @@ final class BodyBufferPool {
 
     /** Returns an array to the pool. No other code may still read it. */
     void release(byte[] array) {
-        int keptMax = array.length == INITIAL_BYTES ? SMALL_POOLED_MAX : POOLED_MAX;
+        int keptMax = array.length == INITIAL_BYTES ? POOLED_SMALL_BUFFERS_MAX : POOLED_BUFFERS_MAX;
         if (freeBuffers.size() < keptMax && array.length <= pooledBytesMax) {
             freeBuffers.addLast(array);
         }

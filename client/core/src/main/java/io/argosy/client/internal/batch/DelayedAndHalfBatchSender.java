@@ -32,13 +32,13 @@ public final class DelayedAndHalfBatchSender {
 
     private final ClusterLink link;
     private final Duration maxBlock;
-    private final SenderWithTopics halfSender;
+    private final SenderWithTopics halfMessageSender;
     private final SenderWithTopics delayedSender;
 
-    private record SenderWithTopics(AccumulatingBatchSender sender, Map<String, TopicSendBacklogs> topics) {
+    private record SenderWithTopics(AccumulatingBatchSender sender, Map<String, TopicSendBacklogs> backlogsByTopic) {
 
         void updateRoute(TopicRoute route) {
-            TopicSendBacklogs known = topics.get(route.topic());
+            TopicSendBacklogs known = backlogsByTopic.get(route.topic());
             if (known != null) {
                 sender.updateRoute(known, route);
             }
@@ -52,7 +52,7 @@ public final class DelayedAndHalfBatchSender {
     public DelayedAndHalfBatchSender(SenderContext context, LongSupplier producers, IntSupplier firstIds) {
         this.link = context.link();
         this.maxBlock = context.options().maxBlock();
-        this.halfSender = new SenderWithTopics(
+        this.halfMessageSender = new SenderWithTopics(
                 new AccumulatingBatchSender(context, producers.getAsLong(), firstIds.getAsInt()),
                 new ConcurrentHashMap<>());
         this.delayedSender = new SenderWithTopics(
@@ -76,7 +76,7 @@ public final class DelayedAndHalfBatchSender {
             return false;
         }
         Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF_MESSAGE_DUE_TIME) : dueMillis(message);
-        SenderWithTopics kind = half ? halfSender : delayedSender;
+        SenderWithTopics kind = half ? halfMessageSender : delayedSender;
         return dueMillis.isPresent()
                 && kind.sender.addDelayedOrHalfMessage(
                         backlogsOf(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
@@ -96,16 +96,16 @@ public final class DelayedAndHalfBatchSender {
     }
 
     private TopicSendBacklogs backlogsOf(SenderWithTopics kind, String name) {
-        TopicSendBacklogs known = kind.topics.get(name);
+        TopicSendBacklogs known = kind.backlogsByTopic.get(name);
         if (known != null) {
             return known;
         }
         TopicRoute route = link.route(name, maxBlock).join();
-        return kind.topics.computeIfAbsent(name, topic -> kind.sender.newTopicBacklogs(route));
+        return kind.backlogsByTopic.computeIfAbsent(name, topic -> kind.sender.newTopicBacklogs(route));
     }
 
     public void updateRoute(TopicRoute route) {
-        halfSender.updateRoute(route);
+        halfMessageSender.updateRoute(route);
         delayedSender.updateRoute(route);
     }
 
@@ -114,11 +114,11 @@ public final class DelayedAndHalfBatchSender {
      * has succeeded or failed.
      */
     public CompletableFuture<Void> flush() {
-        return CompletableFuture.allOf(halfSender.sender.flush(), delayedSender.sender.flush());
+        return CompletableFuture.allOf(halfMessageSender.sender.flush(), delayedSender.sender.flush());
     }
 
     public void close() {
-        halfSender.sender.close();
+        halfMessageSender.sender.close();
         delayedSender.sender.close();
     }
 }

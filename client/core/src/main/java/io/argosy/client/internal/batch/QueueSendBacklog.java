@@ -17,16 +17,16 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
      * The list node of this queue. Each topic has a list of queues that are ready to send, and a list of queues that
      * wait for more messages (linger). This node is in at most one of them.
      */
-    final IntrusiveList.Link<QueueSendBacklog> link = new IntrusiveList.Link<>(this);
+    final IntrusiveList.Link<QueueSendBacklog> listNode = new IntrusiveList.Link<>(this);
     /**
      * The sequence number of the last batch that this producer sent to this queue. Brokers use it to detect duplicates.
      */
-    long sequence;
+    long lastBatchSequence;
     /**
      * The number of messages that the producer has assigned to this queue. It is used to spread messages evenly over
      * the topic's queues.
      */
-    long assignedMessages;
+    long assignedMessageCount;
 
     /**
      * The queue that has replaced this one after a route change, for example because the topic moved to another broker
@@ -38,15 +38,15 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
     /**
      * A reference to the queue that has taken an old queue's place in the topic's route.
      *
-     * @param sequence the new queue's last batch sequence number at the time of the route change; a higher current
+     * @param lastBatchSequence the new queue's last batch sequence number at the time of the route change; a higher current
      *     number shows that a batch has been sent to the new queue since
      */
-    record Successor(QueueSendBacklog backlog, long sequence) {}
+    record Successor(QueueSendBacklog backlog, long lastBatchSequence) {}
 
     QueueSendBacklog(TopicSendBacklogs topic, RouteQueue queue) {
         this.topic = topic;
         this.queue = queue;
         this.ref = Partitioner.toQueueRef(queue);
-        this.sequence = topic.highestSequenceOfRemovedQueues;
+        this.lastBatchSequence = topic.highestSequenceOfRemovedQueues;
     }
 }

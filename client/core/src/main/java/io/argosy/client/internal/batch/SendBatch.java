@@ -35,10 +35,10 @@ final class SendBatch extends PendingSend {
     QueueSendBacklog backlog;
 
     /** The list node that links this batch into its sender's list of all batches that are queued or in flight. */
-    final IntrusiveList.Link<SendBatch> link = new IntrusiveList.Link<>(this);
+    final IntrusiveList.Link<SendBatch> listNode = new IntrusiveList.Link<>(this);
 
     final long createdNanos;
-    final CompactBatchBuilder messages;
+    final CompactBatchBuilder batchBuilder;
 
     /**
      * The send listener of each message, indexed by the message's position in the batch, or null if the message has
@@ -62,7 +62,7 @@ final class SendBatch extends PendingSend {
      * Whether this batch has been sent before and was then requeued. If so, the gRPC stream of the earlier attempt may
      * still be reading the batch's byte array, so the array must not be reused.
      */
-    boolean sentBefore;
+    boolean sentAtLeastOnce;
 
     // The producer ID in the batch header. This field and those below are set when the batch is first sent.
     private long producerId;
@@ -75,12 +75,12 @@ final class SendBatch extends PendingSend {
         super(deadlineNanos, flushTracker);
         this.backlog = backlog;
         this.createdNanos = nowNanos;
-        this.messages = new CompactBatchBuilder(bodies, HostName.LOCAL);
+        this.batchBuilder = new CompactBatchBuilder(bodies, HostName.LOCAL);
     }
 
     void add(Message message, @Nullable SendListener listener, int heldByMessage) {
-        int ordinal = messages.count();
-        messages.add(message.body(), message.tag(), message.keys(), message.properties());
+        int ordinal = batchBuilder.count();
+        batchBuilder.add(message.body(), message.tag(), message.keys(), message.properties());
         bufferedBytes += heldByMessage;
         if (listener != null) {
             if (ordinal >= listeners.length) {
@@ -96,12 +96,12 @@ final class SendBatch extends PendingSend {
      */
     boolean hasRoom(int messageBytes, int countMax, int bytesMax) {
         return !hasMessageIds()
-                && messages.count() < countMax
-                && messages.sizeBytes() + messageBytes + MESSAGE_FRAMING_BYTES <= bytesMax;
+                && batchBuilder.count() < countMax
+                && batchBuilder.sizeBytes() + messageBytes + MESSAGE_FRAMING_BYTES <= bytesMax;
     }
 
     int count() {
-        return messages.count();
+        return batchBuilder.count();
     }
 
     long bufferedBytes() {
@@ -117,7 +117,7 @@ final class SendBatch extends PendingSend {
         bornMillis = nowMillis;
         messageIdSeconds = MessageIdFormatter.toMessageIdSeconds(nowMillis);
         messageIdCounter = counter;
-        sizeBytes = messages.sizeBytes();
+        sizeBytes = batchBuilder.sizeBytes();
     }
 
     /** Returns the header fields for sending this batch to its current target queue with the given sequence number. */
@@ -142,11 +142,11 @@ final class SendBatch extends PendingSend {
             SendListener listener = listeners[i];
             if (listener != null) {
                 MessageId id = new MessageId(producerId, messageIdSeconds, messageIdCounter + i);
-                SendReceipt receipt = messages.hasDelayedOrHalfMessages()
+                SendReceipt receipt = batchBuilder.hasDelayedOrHalfMessages()
                         ? owner.receipt(
                                 id,
                                 backlog.ref,
-                                new PendingMessageTicket(topicId, baseOffset + i, messages.dueMillis(i)))
+                                new PendingMessageTicket(topicId, baseOffset + i, batchBuilder.dueMillis(i)))
                         : owner.receipt(id, backlog.ref, baseOffset < 0 ? -1 : baseOffset + i, "", "");
                 runListener(backlog.ref, () -> listener.stored(receipt));
             }
@@ -155,7 +155,7 @@ final class SendBatch extends PendingSend {
 
     @Override
     protected void completeWithFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
-        ArgosyException told = reportedFailure(owner, failure);
+        ArgosyException told = toReportedException(owner, failure);
         for (SendListener listener : listeners) {
             if (listener != null) {
                 runListener(backlog.ref, () -> listener.failed(told));

@@ -64,7 +64,7 @@ public final class TopicSendBacklogs {
     private Set<String> downGroups = Set.of();
 
     private List<QueueSendBacklog> reachableQueues = List.of();
-    private int roundRobin;
+    private int roundRobinCounter;
     /** The number of this topic's queues that have a batch ready to send or in flight. */
     int busyQueueCount;
 
@@ -88,7 +88,7 @@ public final class TopicSendBacklogs {
         this.isGroupDown = isGroupDown;
         this.topic = topic;
         this.lastSentNanos = nowNanos;
-        this.roundRobin = firstQueue;
+        this.roundRobinCounter = firstQueue;
     }
 
     /**
@@ -109,7 +109,7 @@ public final class TopicSendBacklogs {
             boolean replaced =
                     backlogs.size() == writableQueues.size() && !backlogs.get(i).equals(writableQueues.get(i));
             writableQueues.get(i).successor = replaced
-                    ? Optional.of(new QueueSendBacklog.Successor(backlogs.get(i), backlogs.get(i).sequence))
+                    ? Optional.of(new QueueSendBacklog.Successor(backlogs.get(i), backlogs.get(i).lastBatchSequence))
                     : Optional.empty();
         }
         writableQueues = backlogs;
@@ -124,7 +124,7 @@ public final class TopicSendBacklogs {
         for (var iterator = backlogsByQueue.values().iterator(); iterator.hasNext(); ) {
             QueueSendBacklog backlog = iterator.next();
             if (backlog.state == SendLane.State.IDLE && !current.contains(backlog)) {
-                highestSequenceOfRemovedQueues = Math.max(highestSequenceOfRemovedQueues, backlog.sequence);
+                highestSequenceOfRemovedQueues = Math.max(highestSequenceOfRemovedQueues, backlog.lastBatchSequence);
                 iterator.remove();
             }
         }
@@ -153,7 +153,7 @@ public final class TopicSendBacklogs {
     /**
      * Chooses a substitute for a queue that no longer exists: queue 0 of the same broker group, which always exists.
      */
-    Optional<QueueSendBacklog> fallbackQueue(QueueSendBacklog backlog) {
+    Optional<QueueSendBacklog> substituteForRemovedQueue(QueueSendBacklog backlog) {
         return writableQueues.stream()
                 .filter(first ->
                         first.queue.queueId() == 0 && first.queue.group().equals(backlog.queue.group()))
@@ -166,7 +166,7 @@ public final class TopicSendBacklogs {
      * is gone, its replacement is the queue at the same index in the new route. Returns empty if a later batch was
      * already sent to that replacement, because the retry would then be out of order.
      */
-    Optional<QueueSendBacklog> retryQueue(SendBatch batch) {
+    Optional<QueueSendBacklog> chooseQueueForRetry(SendBatch batch) {
         if (writableQueues.contains(batch.backlog)) {
             return Optional.of(batch.backlog);
         }
@@ -175,7 +175,8 @@ public final class TopicSendBacklogs {
         }
         return batch.backlog
                 .successor
-                .filter(to -> to.backlog().sequence == to.sequence() && writableQueues.contains(to.backlog()))
+                .filter(to -> to.backlog().lastBatchSequence == to.lastBatchSequence()
+                        && writableQueues.contains(to.backlog()))
                 .map(QueueSendBacklog.Successor::backlog);
     }
 
@@ -220,15 +221,15 @@ public final class TopicSendBacklogs {
             reachableQueues = reachableQueues();
             // Reset the per-queue message counts. Otherwise a recovered broker group would get all messages until its
             // counts caught up with the others.
-            writableQueues.forEach(backlog -> backlog.assignedMessages = 0);
+            writableQueues.forEach(backlog -> backlog.assignedMessageCount = 0);
         }
         int count = Math.min(CANDIDATE_QUEUES_MAX, reachableQueues.size());
-        int start = roundRobin % reachableQueues.size();
-        roundRobin = (start + 1) % reachableQueues.size();
+        int start = roundRobinCounter % reachableQueues.size();
+        roundRobinCounter = (start + 1) % reachableQueues.size();
         QueueSendBacklog best = reachableQueues.get(start);
         for (int i = 1; i < count; i++) {
             QueueSendBacklog backlog = reachableQueues.get((start + i) % reachableQueues.size());
-            if (isBetterQueue(backlog, best)) {
+            if (isLessLoadedQueue(backlog, best)) {
                 best = backlog;
             }
         }
@@ -236,7 +237,7 @@ public final class TopicSendBacklogs {
         return best;
     }
 
-    private static boolean isBetterQueue(QueueSendBacklog backlog, QueueSendBacklog than) {
+    private static boolean isLessLoadedQueue(QueueSendBacklog backlog, QueueSendBacklog than) {
         boolean idle = backlog.state == SendLane.State.IDLE;
         if (idle != (than.state == SendLane.State.IDLE)) {
             return idle;
@@ -244,6 +245,6 @@ public final class TopicSendBacklogs {
         if (!idle && backlog.queuedSends.size() != than.queuedSends.size()) {
             return backlog.queuedSends.size() < than.queuedSends.size();
         }
-        return backlog.assignedMessages < than.assignedMessages;
+        return backlog.assignedMessageCount < than.assignedMessageCount;
     }
 }

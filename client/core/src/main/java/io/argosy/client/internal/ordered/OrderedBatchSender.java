@@ -58,7 +58,7 @@ final class OrderedBatchSender implements AutoCloseable {
     private final long producerId;
 
     /** The last batch sequence number. All queues share it, because a queue's numbers need only increase. */
-    private final AtomicLong sequence = new AtomicLong();
+    private final AtomicLong lastBatchSequence = new AtomicLong();
 
     private final AtomicInteger messageIdCounter = new AtomicInteger();
 
@@ -95,7 +95,7 @@ final class OrderedBatchSender implements AutoCloseable {
     private final class Request {
 
         private final List<OrderedMessage> sends;
-        private final int queues;
+        private final int fifoQueueCount;
         private final OutcomeListener outcomes;
         private final Map<Integer, Batch> batches = new LinkedHashMap<>();
 
@@ -105,21 +105,21 @@ final class OrderedBatchSender implements AutoCloseable {
          */
         private final AtomicInteger pendingBatches = new AtomicInteger();
 
-        Request(List<OrderedMessage> sends, int queues, OutcomeListener outcomes) {
+        Request(List<OrderedMessage> sends, int fifoQueueCount, OutcomeListener outcomes) {
             this.sends = sends;
-            this.queues = queues;
+            this.fifoQueueCount = fifoQueueCount;
             this.outcomes = outcomes;
             Map<Integer, List<Message>> byQueue = new LinkedHashMap<>();
             for (OrderedMessage send : sends) {
                 byQueue.computeIfAbsent(queueOf(send), first -> new ArrayList<>())
-                        .add(send.original);
+                        .add(send.originalMessage);
             }
             long nowMillis = link.settings().clock().millis();
             byQueue.forEach((queueId, messages) -> {
                 HeaderFields header = new HeaderFields(
                         queueId,
                         producerId,
-                        sequence.incrementAndGet(),
+                        lastBatchSequence.incrementAndGet(),
                         nowMillis,
                         MessageIdFormatter.toMessageIdSeconds(nowMillis),
                         messageIdCounter.getAndAdd(messages.size()));
@@ -129,7 +129,7 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         private int queueOf(OrderedMessage send) {
-            return MessageGroupPartitioner.queueOf(send.messageGroupHash, queues);
+            return MessageGroupPartitioner.queueOf(send.messageGroupHash, fifoQueueCount);
         }
 
         void onBatchFinished() {
@@ -161,7 +161,7 @@ final class OrderedBatchSender implements AutoCloseable {
         private final List<Message> messages;
         private long baseOffset;
         private Optional<CallFailure> failure = Optional.empty();
-        private int reportedCount;
+        private int reportedOutcomeCount;
 
         Batch(Request request, HeaderFields header, List<Message> messages) {
             this.request = request;
@@ -194,7 +194,7 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         void reportNextMessageOutcome(OrderedMessage send, OutcomeListener outcomes) {
-            int ordinal = reportedCount++;
+            int ordinal = reportedOutcomeCount++;
             if (failure.isEmpty()) {
                 MessageId id =
                         new MessageId(producerId, header.messageIdSeconds(), header.messageIdCounter() + ordinal);

@@ -39,7 +39,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
      * The highest {@link OrderedMessage#sequence} among the messages that this send pipeline has sent. A message with a
      * lower number must not be rerouted to this pipeline, because it would arrive out of order.
      */
-    long sentSequenceMax;
+    long highestSentSequence;
 
     OrderedLane(TopicLaneSelector topic, String brokerGroup, int laneIndex) {
         this.laneIndex = laneIndex;

@@ -21,7 +21,7 @@ final class OrderedMessage extends PendingSend {
     /** The approximate size of a message in a request, excluding its body and attributes. */
     private static final int MESSAGE_FRAMING_BYTES = 256;
 
-    final Message original;
+    final Message originalMessage;
     /** The hash of the message group, or 0 if there is none. */
     final int messageGroupHash;
 
@@ -54,11 +54,11 @@ final class OrderedMessage extends PendingSend {
             FlushTracker flushTracker) {
         super(deadlineNanos, flushTracker);
         this.unbatchedForm = unbatchedForm;
-        this.original = unbatchedForm.original;
+        this.originalMessage = unbatchedForm.originalMessage;
         this.messageGroupHash = unbatchedForm.messageGroupHash;
-        this.sizeBytes = unbatchedForm.encoded == null
-                ? heldBytes - OrderedSender.OVERHEAD_BYTES + MESSAGE_FRAMING_BYTES
-                : unbatchedForm.encoded.getSerializedSize();
+        this.sizeBytes = unbatchedForm.encodedMessage == null
+                ? heldBytes - OrderedSender.PER_MESSAGE_OVERHEAD_BYTES + MESSAGE_FRAMING_BYTES
+                : unbatchedForm.encodedMessage.getSerializedSize();
         this.listener = listener;
         this.bufferedBytes = heldBytes;
     }
@@ -70,43 +70,45 @@ final class OrderedMessage extends PendingSend {
      */
     static final class UnbatchedForm {
 
-        private final Message original;
+        private final Message originalMessage;
         private final int messageGroupHash;
         private final MessageId id;
         private final boolean transactional;
         private final String namespace;
         private final Instant createdAt;
         private QueueRef queue;
-        private io.argosy.proto.v2.@Nullable Message encoded;
+        private io.argosy.proto.v2.@Nullable Message encodedMessage;
 
         /** @param transactional whether the message belongs to a transaction */
         UnbatchedForm(
-                Message original,
+                Message originalMessage,
                 MessageId id,
                 QueueRef queue,
                 boolean transactional,
                 String namespace,
                 Instant createdAt) {
-            this.original = original;
-            this.messageGroupHash = BytesHash.ofTag(original.messageGroup().orElse(""));
+            this.originalMessage = originalMessage;
+            this.messageGroupHash =
+                    BytesHash.ofTag(originalMessage.messageGroup().orElse(""));
             this.id = id;
             this.queue = queue;
             this.transactional = transactional;
             this.namespace = namespace;
             this.createdAt = createdAt;
             boolean waits = transactional
-                    || original.deliverAt().isPresent()
-                    || original.deliverAfter().isPresent();
+                    || originalMessage.deliverAt().isPresent()
+                    || originalMessage.deliverAfter().isPresent();
             if (waits || messageGroupHash == 0) {
-                encoded();
+                encodedMessage();
             }
         }
 
-        private io.argosy.proto.v2.Message encoded() {
-            if (encoded == null) {
-                encoded = GrpcMessageEncoder.encode(original, id, queue, transactional, namespace, createdAt);
+        private io.argosy.proto.v2.Message encodedMessage() {
+            if (encodedMessage == null) {
+                encodedMessage =
+                        GrpcMessageEncoder.encode(originalMessage, id, queue, transactional, namespace, createdAt);
             }
-            return encoded;
+            return encodedMessage;
         }
     }
 
@@ -115,19 +117,19 @@ final class OrderedMessage extends PendingSend {
      * individual sending. A retry must keep its message ID, and a batch would assign a new one.
      */
     boolean fitsInBatch() {
-        return unbatchedForm.encoded == null;
+        return unbatchedForm.encodedMessage == null;
     }
 
     io.argosy.proto.v2.Message unbatchedMessage() {
-        return unbatchedForm.encoded();
+        return unbatchedForm.encodedMessage();
     }
 
     /** Changes the target queue. The message must be neither queued for sending nor in flight. */
-    void moveTo(QueueRef other) {
+    void moveToQueue(QueueRef other) {
         unbatchedForm.queue = other;
-        if (unbatchedForm.encoded != null) {
-            unbatchedForm.encoded = null;
-            unbatchedForm.encoded();
+        if (unbatchedForm.encodedMessage != null) {
+            unbatchedForm.encodedMessage = null;
+            unbatchedForm.encodedMessage();
         }
     }
 
@@ -156,7 +158,7 @@ final class OrderedMessage extends PendingSend {
         if (waiting == null) {
             return;
         }
-        ArgosyException told = reportedFailure(owner, failure);
+        ArgosyException told = toReportedException(owner, failure);
         runListener(unbatchedForm.queue, () -> waiting.failed(told));
     }
 }

@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane> {
 
     /** The approximate memory overhead of an accepted message. */
-    public static final int OVERHEAD_BYTES = 640;
+    public static final int PER_MESSAGE_OVERHEAD_BYTES = 640;
 
     private static final long RETRY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(50);
 
@@ -75,44 +75,44 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * a topic has moved to another broker group, sending pauses until the messages sent to the previous broker group
      * have succeeded or failed. This preserves their order.
      */
-    private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long PAUSED_LANE_RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final RequestHeaderSigner signer;
-    private final MessageIdGenerator ids;
+    private final MessageIdGenerator idGenerator;
     private final int requestMessagesMax;
-    private final Map<String, TopicLaneSelector> topics = new ConcurrentHashMap<>();
+    private final Map<String, TopicLaneSelector> laneSelectorsByTopic = new ConcurrentHashMap<>();
     private final Deque<OrderedLane> readyLanes = new ArrayDeque<>();
 
     /** One batch sender for each lane, indexed by {@link OrderedLane#laneIndex}. */
     private final List<OrderedBatchSender> batchSenders;
 
-    private long acceptedCount;
+    private long acceptedMessageCount;
 
     /**
      * Creates a sender, which opens no stream before the first message.
      *
      * @param producers supplies the producer IDs for compact batches
      */
-    public OrderedSender(SenderContext context, MessageIdGenerator ids, LongSupplier producers) {
+    public OrderedSender(SenderContext context, MessageIdGenerator idGenerator, LongSupplier producers) {
         super(context);
         this.batchSenders = Stream.generate(() -> new OrderedBatchSender(context, producers.getAsLong()))
-                .limit(TopicLaneSelector.LANES)
+                .limit(TopicLaneSelector.LANES_PER_BROKER_GROUP)
                 .toList();
         this.signer = context.signer();
-        this.ids = ids;
+        this.idGenerator = idGenerator;
         this.requestMessagesMax = Math.min(REQUEST_MESSAGES_MAX, options.batchCountMax());
         start();
     }
 
     /** Returns whether the message has a message group or a delivery time, and so cannot go into an ordinary batch. */
-    public static boolean handles(Message message) {
+    public static boolean handlesMessage(Message message) {
         return message.messageGroup().isPresent()
                 || message.deliverAt().isPresent()
                 || message.deliverAfter().isPresent();
     }
 
     public void updateRoute(TopicRoute route) {
-        TopicLaneSelector topic = topics.get(route.topic());
+        TopicLaneSelector topic = laneSelectorsByTopic.get(route.topic());
         if (topic != null) {
             topic.updateRoute(route);
         }
@@ -127,22 +127,23 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * @throws CallFailure if the sender is closed or the topic has no queue for the message
      */
     public void add(TopicRoute route, Message message, boolean half, @Nullable SendListener listener, int heldBytes) {
-        TopicLaneSelector known = topics.get(message.topic());
+        TopicLaneSelector known = laneSelectorsByTopic.get(message.topic());
         TopicLaneSelector topic = known != null
                 ? known
-                : topics.computeIfAbsent(
+                : laneSelectorsByTopic.computeIfAbsent(
                         message.topic(),
-                        name -> new TopicLaneSelector(route, firstQueueSeed, link.nanoTime(), link::isDown));
+                        name -> new TopicLaneSelector(route, firstQueueSeed, link.nanoTime(), link::isBrokerGroupDown));
         QueueRef queue = topic.chooseQueue(message);
         Instant now = link.settings().clock().instant();
-        var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, signer.namespace(), now);
-        updateAndSend(() -> {
+        var single =
+                new OrderedMessage.UnbatchedForm(message, idGenerator.next(now), queue, half, signer.namespace(), now);
+        runLockedThenSendReady(() -> {
             requireOpen();
             long deadlineNanos = link.nanoTime() + deliveryTimeoutNanos;
             OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushTracker);
             OrderedLane lane = topic.chooseLane(send.messageGroupHash, queue.group());
             send.allowsAnyQueue = message.messageGroup().isEmpty() && Partitioner.allowsAnyQueue(message);
-            send.sequence = ++acceptedCount;
+            send.sequence = ++acceptedMessageCount;
             lane.add(send);
             topic.pendingMessages++;
             // If this is the topic's only unfinished message, send it at once instead of waiting for more messages to
@@ -155,17 +156,17 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     // --- The following methods decide when queued messages are sent.
 
     @Override
-    protected void makeReady(OrderedLane lane) {
+    protected void markReadyToSend(OrderedLane lane) {
         lane.state = SendLane.State.READY;
         readyLanes.add(lane);
     }
 
     @Override
-    protected void linger(OrderedLane lane, long nanos) {
+    protected void startLinger(OrderedLane lane, long nanos) {
         if (!lane.lingerTimerArmed) {
             lane.lingerTimerArmed = link.tryScheduleNanos(
                     nanos,
-                    () -> updateAndSend(() -> {
+                    () -> runLockedThenSendReady(() -> {
                         lane.lingerTimerArmed = false;
                         markReadyIfDue(lane);
                     }));
@@ -178,8 +179,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         if (lane.retries > 0) {
             return lane.retryAtNanos - now;
         }
-        if (lane.topic.awaitsFormerLane(lane)) {
-            return FORMER_LANE_POLL_NANOS;
+        if (lane.topic.mustPauseToPreserveOrder(lane)) {
+            return PAUSED_LANE_RECHECK_NANOS;
         }
         boolean leaves = lingerNanos == 0
                 || lane.skipsLinger
@@ -311,7 +312,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             OrderedMessage next = lane.queuedSends.element();
             long nextEnd = retryDeadlineNanos(next, now);
             boolean fits = sizeBytes + next.sizeBytes <= options.batchBytesMax()
-                    && nextEnd - first <= Math.min(expiryMarginNanos, REQUEST_DEADLINE_SPREAD_NANOS_MAX)
+                    && nextEnd - first <= Math.min(deliveryDeadlineMarginNanos, REQUEST_DEADLINE_SPREAD_NANOS_MAX)
                     && (groupQueues == 0 || next.fitsInBatch());
             if (!sends.isEmpty() && !fits) {
                 break;
@@ -321,7 +322,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             sends.add(lane.remove());
         }
         for (OrderedMessage send : sends) {
-            lane.sentSequenceMax = Math.max(lane.sentSequenceMax, send.sequence);
+            lane.highestSentSequence = Math.max(lane.highestSentSequence, send.sequence);
             if (!send.sent) {
                 send.sent = true;
                 send.firstSentNanos = now;
@@ -353,7 +354,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 MessagingServiceGrpc.getSendMessageMethod(),
                 message.build(),
                 signer,
-                description(request),
+                describeRequest(request),
                 request.deadlineNanos,
                 SendMessageResponse::getStatus,
                 new ResponseCallback<SendMessageResponse>() {
@@ -382,7 +383,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 });
     }
 
-    private static String description(Request request) {
+    private static String describeRequest(Request request) {
         return "sending to topic " + request.lane.topic.name;
     }
 
@@ -397,15 +398,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             onRequestFailed(
                     request,
                     rejected
-                            ? StatusCodeClassifier.toCallFailure(response.getStatus(), description(request))
+                            ? StatusCodeClassifier.toCallFailure(response.getStatus(), describeRequest(request))
                             : new CallFailure(
                                     CallFailure.Kind.UNKNOWN_OUTCOME,
                                     0,
-                                    description(request) + " returned results for " + response.getEntriesCount()
+                                    describeRequest(request) + " returned results for " + response.getEntriesCount()
                                             + " messages, not for " + request.sends.size()));
             return;
         }
-        request.newFifoQueueCount = MessageGroupPartitioner.queueCountIn(response);
+        request.newFifoQueueCount = MessageGroupPartitioner.fifoQueueCountOf(response);
         long now = link.nanoTime();
         Map<Status, ArgosyException> failures = new HashMap<>();
         for (int i = 0; i < request.sends.size(); i++) {
@@ -421,7 +422,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 ArgosyException failure = failures.computeIfAbsent(
                         status,
                         each -> producerCallbacks.toException(
-                                StatusCodeClassifier.toCallFailure(each, description(request))));
+                                StatusCodeClassifier.toCallFailure(each, describeRequest(request))));
                 rerouteOrFail(request, send, failure);
             }
         }
@@ -475,7 +476,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
         OrderedMessage oldest = request.misroutedSends.keySet().iterator().next();
         link.staleRoutes()
-                .refreshForRetry(request.lane.topic.name, oldest.routeRetries, request.deadlineNanos)
+                .refreshForRetry(request.lane.topic.name, oldest.staleRouteRetryCount, request.deadlineNanos)
                 .thenAccept(retry -> completeRequest(request, retry));
     }
 
@@ -506,7 +507,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private Optional<OrderedLane> reassignQueue(OrderedLane from, OrderedMessage send) {
         QueueRef queue;
         try {
-            queue = from.topic.chooseQueue(send.original);
+            queue = from.topic.chooseQueue(send.originalMessage);
         } catch (CallFailure noQueue) {
             // The new route has no queue for the message. Ignore this exception: the caller reports the broker's
             // original error, which says the same.
@@ -515,12 +516,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         OrderedLane to = queue.group().equals(from.brokerGroup)
                 ? from
                 : from.topic.chooseLane(send.messageGroupHash, queue.group());
-        if (send.messageGroupHash != 0 && !to.equals(from) && to.sentSequenceMax > send.sequence) {
+        if (send.messageGroupHash != 0 && !to.equals(from) && to.highestSentSequence > send.sequence) {
             return Optional.empty();
         }
-        send.moveTo(queue);
+        send.moveToQueue(queue);
         send.sent = false;
-        send.routeRetries++;
+        send.staleRouteRetryCount++;
         return Optional.of(to);
     }
 
@@ -528,7 +529,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private void completeRequest(Request request, boolean retryMisrouted) {
         OrderedLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
-        updateAndSend(() -> {
+        runLockedThenSendReady(() -> {
             limiter.releaseBytes(request.sizeBytes);
             limiter.releaseRequest(this);
             lane.fifoQueueCount = request.newFifoQueueCount;
@@ -566,7 +567,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         OrderedLane to = from.topic.chooseLane(0, queue.group());
         List<OrderedMessage> moved = from.removeMessagesEligibleForFailover();
         for (int i = moved.size() - 1; i >= 0; i--) {
-            moved.get(i).moveTo(queue);
+            moved.get(i).moveToQueue(queue);
             to.addFirst(moved.get(i));
         }
         markReadyIfDue(to);
@@ -575,10 +576,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     // --- Expiry, flush and close.
 
     @Override
-    protected List<OrderedMessage> takeUnsent(Predicate<OrderedMessage> meant) {
+    protected List<OrderedMessage> takeUnsentMessages(Predicate<OrderedMessage> meant) {
         List<OrderedMessage> taken = new ArrayList<>(0);
-        for (TopicLaneSelector topic : topics.values()) {
-            topic.lanes().forEach(lane -> {
+        for (TopicLaneSelector topic : laneSelectorsByTopic.values()) {
+            topic.lanesByBrokerGroup().forEach(lane -> {
                 while (!lane.queuedSends.isEmpty() && meant.test(lane.queuedSends.element())) {
                     taken.add(lane.remove());
                     topic.pendingMessages--;
@@ -590,11 +591,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     @Override
     protected void skipLinger() {
-        for (TopicLaneSelector topic : topics.values()) {
-            topic.lanes().filter(lane -> !lane.queuedSends.isEmpty()).forEach(lane -> {
-                lane.skipsLinger = true;
-                markReadyIfDue(lane);
-            });
+        for (TopicLaneSelector topic : laneSelectorsByTopic.values()) {
+            topic.lanesByBrokerGroup()
+                    .filter(lane -> !lane.queuedSends.isEmpty())
+                    .forEach(lane -> {
+                        lane.skipsLinger = true;
+                        markReadyIfDue(lane);
+                    });
         }
     }
 

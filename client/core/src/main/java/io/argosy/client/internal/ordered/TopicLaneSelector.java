@@ -29,7 +29,7 @@ final class TopicLaneSelector {
      * The number of parallel send pipelines (lanes) per broker group, each with one request in flight. More would give
      * smaller requests; fewer would leave the cluster idle.
      */
-    static final int LANES = 4;
+    static final int LANES_PER_BROKER_GROUP = 4;
 
     private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> brokerGroups) {
 
@@ -51,9 +51,9 @@ final class TopicLaneSelector {
      * message, so that each request covers few queues. That saves log entries, because brokers write one entry per
      * queue in a request.
      */
-    private volatile int roundRobin;
+    private volatile int roundRobinCounter;
 
-    private final Map<String, List<OrderedLane>> lanes = new HashMap<>();
+    private final Map<String, List<OrderedLane>> lanesByBrokerGroup = new HashMap<>();
 
     /** The accepted messages of this topic that have no outcome yet. */
     int pendingMessages;
@@ -69,7 +69,7 @@ final class TopicLaneSelector {
     TopicLaneSelector(TopicRoute route, int firstQueue, long nowNanos, Predicate<String> isGroupDown) {
         this.name = route.topic();
         this.writableQueues = WritableQueues.of(route);
-        this.roundRobin = firstQueue;
+        this.roundRobinCounter = firstQueue;
         this.lastSentNanos = nowNanos;
         this.isGroupDown = isGroupDown;
     }
@@ -117,7 +117,7 @@ final class TopicLaneSelector {
 
     /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
     private RouteQueue nextQueue(WritableQueues now) {
-        int first = roundRobin;
+        int first = roundRobinCounter;
         for (int i = 0; i < now.queues.size() && now.brokerGroups.size() > 1; i++) {
             RouteQueue queue = now.queues.get(Math.floorMod(first + i, now.queues.size()));
             if (!isGroupDown.test(queue.group())) {
@@ -160,15 +160,15 @@ final class TopicLaneSelector {
      * @param groupHash the hash of the message group, or 0 if there is none
      */
     OrderedLane chooseLane(int groupHash, String brokerGroup) {
-        List<OrderedLane> all = lanes.computeIfAbsent(brokerGroup, group -> {
+        List<OrderedLane> all = lanesByBrokerGroup.computeIfAbsent(brokerGroup, group -> {
             List<OrderedLane> fresh = new ArrayList<>();
-            for (int i = 0; i < LANES; i++) {
+            for (int i = 0; i < LANES_PER_BROKER_GROUP; i++) {
                 fresh.add(new OrderedLane(this, group, i));
             }
             return fresh;
         });
         if (groupHash != 0) {
-            return all.get(MessageGroupPartitioner.queueOf(groupHash, LANES));
+            return all.get(MessageGroupPartitioner.queueOf(groupHash, LANES_PER_BROKER_GROUP));
         }
         OrderedLane best = all.get(0);
         for (OrderedLane lane : all) {
@@ -187,12 +187,12 @@ final class TopicLaneSelector {
      * group rejects them, they are rerouted to the given lane and must be sent first. The lane therefore waits for
      * their outcome, unless the previous broker group is down.
      */
-    boolean awaitsFormerLane(OrderedLane lane) {
+    boolean mustPauseToPreserveOrder(OrderedLane lane) {
         List<String> current = writableQueues.route.brokerGroups();
-        if (lanes.size() == 1 || !current.contains(lane.brokerGroup)) {
+        if (lanesByBrokerGroup.size() == 1 || !current.contains(lane.brokerGroup)) {
             return false;
         }
-        for (Map.Entry<String, List<OrderedLane>> other : lanes.entrySet()) {
+        for (Map.Entry<String, List<OrderedLane>> other : lanesByBrokerGroup.entrySet()) {
             if (other.getValue().get(lane.laneIndex).outstandingWorkCount() > 0
                     && !current.contains(other.getKey())
                     && !isGroupDown.test(other.getKey())) {
@@ -203,14 +203,14 @@ final class TopicLaneSelector {
     }
 
     /** Returns the topic's send pipelines (lanes) to all broker groups. Called with the lock held. */
-    Stream<OrderedLane> lanes() {
-        return lanes.values().stream().flatMap(List::stream);
+    Stream<OrderedLane> lanesByBrokerGroup() {
+        return lanesByBrokerGroup.values().stream().flatMap(List::stream);
     }
 
     /** Records that a request was sent. Called with the lock held. */
     @SuppressWarnings("NonAtomicVolatileUpdate")
     void recordSent(long nowNanos) {
         lastSentNanos = nowNanos;
-        roundRobin++;
+        roundRobinCounter++;
     }
 }

@@ -21,42 +21,42 @@ public final class AssignedTopicRouteWatcher {
 
     private final ClusterLink link;
     private final Function<QueueRef, CompletableFuture<Long>> startOffsetLookup;
-    private final ObjLongConsumer<QueueRef> startQueue;
-    private final Function<QueueRef, OptionalLong> stopQueue;
-    private final Consumer<TopicRoute> routes = this::applyRoute;
+    private final ObjLongConsumer<QueueRef> startReadingCallback;
+    private final Function<QueueRef, OptionalLong> stopReadingCallback;
+    private final Consumer<TopicRoute> routeListener = this::applyRoute;
     private final Map<String, NewQueueAutoAssigner> assignersByTopic = new ConcurrentHashMap<>();
 
     /**
      * The read positions of queues that the consumer stopped reading because their broker group was gone. They are kept
      * so that reading can resume there if the group returns.
      */
-    private final Map<QueueRef, SavedPosition> savedPositions = new ConcurrentHashMap<>();
+    private final Map<QueueRef, SavedPosition> positionsOfStoppedQueues = new ConcurrentHashMap<>();
 
-    private record SavedPosition(ByteString groupUuid, long position) {}
+    private record SavedPosition(ByteString brokerGroupUuid, long position) {}
 
     /**
      * Starts following routes.
      *
      * @param startOffsetLookup returns the start offset of a new queue
-     * @param startQueue starts reading a queue at an offset; it must not block
-     * @param stopQueue stops reading a queue whose broker group has left the route, and returns its position; it must not
+     * @param startReadingCallback starts reading a queue at an offset; it must not block
+     * @param stopReadingCallback stops reading a queue whose broker group has left the route, and returns its position; it must not
      *     block
      */
     public AssignedTopicRouteWatcher(
             ClusterLink link,
             Function<QueueRef, CompletableFuture<Long>> startOffsetLookup,
-            ObjLongConsumer<QueueRef> startQueue,
-            Function<QueueRef, OptionalLong> stopQueue) {
+            ObjLongConsumer<QueueRef> startReadingCallback,
+            Function<QueueRef, OptionalLong> stopReadingCallback) {
         this.link = link;
         this.startOffsetLookup = startOffsetLookup;
-        this.startQueue = startQueue;
-        this.stopQueue = stopQueue;
-        link.addRouteListener(routes);
+        this.startReadingCallback = startReadingCallback;
+        this.stopReadingCallback = stopReadingCallback;
+        link.addRouteListener(routeListener);
     }
 
     /** Watches a topic's route for new and removed queues. The consumer is already reading {@code queues}. */
     public void add(String topic, Collection<QueueRef> queues) {
-        savedPositions.keySet().removeIf(queue -> queue.topic().equals(topic));
+        positionsOfStoppedQueues.keySet().removeIf(queue -> queue.topic().equals(topic));
         assignersByTopic
                 .computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::startReading))
                 .add(queues);
@@ -68,36 +68,36 @@ public final class AssignedTopicRouteWatcher {
      * under the same name.
      */
     private CompletableFuture<Long> start(QueueRef queue) {
-        SavedPosition before = savedPositions.get(queue);
+        SavedPosition before = positionsOfStoppedQueues.get(queue);
         if (before == null) {
             return startOffsetLookup.apply(queue);
         }
         return link.fetchGroupUuid(queue.group())
-                .thenCompose(uuid -> uuid.equals(before.groupUuid)
+                .thenCompose(uuid -> uuid.equals(before.brokerGroupUuid)
                         ? CompletableFuture.completedFuture(before.position)
                         : startOffsetLookup.apply(queue));
     }
 
     private void startReading(QueueRef queue, long offset) {
-        savedPositions.remove(queue);
-        startQueue.accept(queue, offset);
+        positionsOfStoppedQueues.remove(queue);
+        startReadingCallback.accept(queue, offset);
     }
 
     private void stopQueueAndSavePosition(QueueRef queue) {
-        stopQueue
+        stopReadingCallback
                 .apply(queue)
-                .ifPresent(position ->
-                        savedPositions.put(queue, new SavedPosition(link.brokerGroupUuid(queue.group()), position)));
+                .ifPresent(position -> positionsOfStoppedQueues.put(
+                        queue, new SavedPosition(link.brokerGroupUuid(queue.group()), position)));
     }
 
     private void applyRoute(TopicRoute route) {
         NewQueueAutoAssigner topic = assignersByTopic.get(route.topic());
-        if (topic != null && !topic.hasApplied(route)) {
-            topic.applyRoute(route, link::isDown, this::stopQueueAndSavePosition);
+        if (topic != null && !topic.hasAppliedRoute(route)) {
+            topic.applyRoute(route, link::isBrokerGroupDown, this::stopQueueAndSavePosition);
         }
     }
 
     public void close() {
-        link.removeRouteListener(routes);
+        link.removeRouteListener(routeListener);
     }
 }

@@ -27,7 +27,7 @@ public final class NewQueueAutoAssigner {
     private static final Logger log = LoggerFactory.getLogger(NewQueueAutoAssigner.class);
 
     private final Function<QueueRef, CompletableFuture<Long>> startOffsetLookup;
-    private final ObjLongConsumer<QueueRef> startQueue;
+    private final ObjLongConsumer<QueueRef> startReadingCallback;
     private final Set<QueueRef> knownQueues = ConcurrentHashMap.newKeySet();
     private volatile @Nullable TopicRoute appliedRoute;
 
@@ -35,13 +35,14 @@ public final class NewQueueAutoAssigner {
      * Creates a tracker that knows no queue yet.
      *
      * @param startOffsetLookup returns the start offset of a new queue
-     * @param startQueue starts reading a queue at an offset; it must not block if {@code startOffsetLookup} completes on a network
+     * @param startReadingCallback starts reading a queue at an offset; it must not block if {@code startOffsetLookup} completes on a network
      *     thread
      */
     public NewQueueAutoAssigner(
-            Function<QueueRef, CompletableFuture<Long>> startOffsetLookup, ObjLongConsumer<QueueRef> startQueue) {
+            Function<QueueRef, CompletableFuture<Long>> startOffsetLookup,
+            ObjLongConsumer<QueueRef> startReadingCallback) {
         this.startOffsetLookup = startOffsetLookup;
-        this.startQueue = startQueue;
+        this.startReadingCallback = startReadingCallback;
     }
 
     /**
@@ -49,7 +50,7 @@ public final class NewQueueAutoAssigner {
      * the caller can skip the route. Skipping matters because most refreshes return an unchanged route, which may have
      * 50,000 queues.
      */
-    boolean hasApplied(TopicRoute route) {
+    boolean hasAppliedRoute(TopicRoute route) {
         return route.equals(appliedRoute)
                 && knownQueues.size() == route.queues().size();
     }
@@ -97,7 +98,7 @@ public final class NewQueueAutoAssigner {
     private CompletableFuture<Long> startReading(QueueRef queue) {
         return startOffsetLookup.apply(queue).whenComplete((offset, failure) -> {
             if (failure == null) {
-                startQueue.accept(queue, offset);
+                startReadingCallback.accept(queue, offset);
             } else {
                 log.info("new queue cannot be read yet queue={} reason={}", queue, failure.getMessage());
                 knownQueues.remove(queue);

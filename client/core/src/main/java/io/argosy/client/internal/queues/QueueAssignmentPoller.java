@@ -44,7 +44,7 @@ public final class QueueAssignmentPoller {
     private static final Logger log = LoggerFactory.getLogger(QueueAssignmentPoller.class);
 
     /** How long the leader waits for an assignment change before it responds. */
-    static final Duration LONG_POLL = Duration.ofSeconds(2);
+    static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(2);
 
     /**
      * How long the consumer may keep its assigned queues without hearing from the leader. The time counts from when the
@@ -53,7 +53,7 @@ public final class QueueAssignmentPoller {
      */
     static final Duration LEASE_DURATION = Duration.ofSeconds(8);
 
-    private static final Duration RESPONSE_TIMEOUT = LONG_POLL.plusSeconds(1);
+    private static final Duration RESPONSE_TIMEOUT = LONG_POLL_TIMEOUT.plusSeconds(1);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
     private static final long SHORT_RETRY_MILLIS = 20;
     private static final long BUSY_RETRY_MILLIS = 100;
@@ -72,7 +72,7 @@ public final class QueueAssignmentPoller {
 
         /**
          * Notifies the consumer that queues were revoked or assigned, or that an assignment request was rejected. The
-         * details come from {@link #takeRevoked}, {@link #takeAssigned} and {@link #unreportedRejection}.
+         * details come from {@link #takeRevokedQueues}, {@link #takeNewlyAssignedQueues} and {@link #unreportedRejection}.
          */
         void onAssignmentChanged();
 
@@ -85,10 +85,10 @@ public final class QueueAssignmentPoller {
      *
      * @param memberId the member's ID, which is unique within the consumer group
      * @param group the consumer group
-     * @param sequence the counter that numbers the member's assignment requests, so that the leader can ignore a
+     * @param requestSequence the counter that numbers the member's assignment requests, so that the leader can ignore a
      *     request that arrives after a newer one
      */
-    public record Member(String memberId, String group, ShareStrategy strategy, AtomicLong sequence) {}
+    public record Member(String memberId, String group, ShareStrategy strategy, AtomicLong requestSequence) {}
 
     /** The state of an assigned queue until its release. The package documentation lists the transitions. */
     private enum State {
@@ -124,21 +124,21 @@ public final class QueueAssignmentPoller {
     private final String description;
 
     // This consumer's queues, by queue ID. Guarded by this object's monitor.
-    private final Map<Integer, OwnedQueue> heldQueues = new TreeMap<>();
+    private final Map<Integer, OwnedQueue> ownedQueuesById = new TreeMap<>();
     private final Set<QueueRef> lostQueues = new HashSet<>();
-    private CompletableFuture<Void> pendingRelease = CompletableFuture.allOf();
+    private CompletableFuture<Void> pendingQueueRelease = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
     /**
      * A generation number, incremented whenever an assignment request is sent or a timer for the next request is
      * started. A response or timer with an older number is stale, and is ignored.
      */
-    private int generation;
+    private int requestGeneration;
 
     private volatile long leaseEndNanos;
     private @Nullable CallFailure unreportedRejection;
     private String lastReportedError = "";
     /** While leaving its consumer group, the consumer releases all queues and accepts no new ones. */
-    private boolean leaving;
+    private boolean leavingGroup;
 
     private boolean leftGroup;
 
@@ -167,7 +167,7 @@ public final class QueueAssignmentPoller {
      * @return a future that fails only if a server rejected the first request; an unreachable server is retried later
      */
     synchronized CompletableFuture<Void> start() {
-        int mine = ++generation;
+        int mine = ++requestGeneration;
         long sentNanos = link.nanoTime();
         CompletableFuture<Void> begun = new CompletableFuture<>();
         send(buildRequest(Duration.ZERO), offsets.defaultTimeout()).whenComplete((response, failure) -> {
@@ -212,33 +212,33 @@ public final class QueueAssignmentPoller {
                 .setTopic(topic)
                 .setMember(member.memberId)
                 .setStrategy(member.strategy)
-                .addAllHeld(heldQueues.keySet())
+                .addAllHeld(ownedQueuesById.keySet())
                 .setWaitMillis((int) wait.toMillis())
-                .setSequence(member.sequence.incrementAndGet());
+                .setSequence(member.requestSequence.incrementAndGet());
     }
 
     private synchronized void pollAfter(long millis) {
-        int mine = ++generation;
+        int mine = ++requestGeneration;
         if (!leftGroup) {
             link.trySchedule(millis, () -> pollLeader(mine));
         }
     }
 
     private synchronized void pollLeader(int expected) {
-        if (leftGroup || generation != expected) {
+        if (leftGroup || requestGeneration != expected) {
             return;
         }
         if (!owner.wasPolledRecently()) {
             pollAfter(RETRY_MILLIS);
             return;
         }
-        int mine = ++generation;
+        int mine = ++requestGeneration;
         long sentNanos = link.nanoTime();
         call = ServerStreamingCall.start(
                         link,
                         brokerGroup,
                         CallsGrpc.getShareQueuesMethod(),
-                        buildRequest(LONG_POLL).build(),
+                        buildRequest(LONG_POLL_TIMEOUT).build(),
                         signer,
                         description,
                         RESPONSE_TIMEOUT,
@@ -249,14 +249,14 @@ public final class QueueAssignmentPoller {
     }
 
     private synchronized void onPollFailed(int asked, CallFailure failure) {
-        if (generation == asked) {
+        if (requestGeneration == asked) {
             log.debug("{} got no response reason={}", description, failure.getMessage());
             pollAfter(BUSY_RETRY_MILLIS);
         }
     }
 
     private synchronized void onResponse(int asked, long sentNanos, ShareQueuesResponse response) {
-        if (leftGroup || generation != asked) {
+        if (leftGroup || requestGeneration != asked) {
             return;
         }
         Status status = response.getStatus();
@@ -280,24 +280,25 @@ public final class QueueAssignmentPoller {
 
     /** Applies the queue IDs that the leader assigned. Returns the milliseconds until the next request. */
     private long applyAssignment(Set<Integer> mine) {
-        for (OwnedQueue hold : heldQueues.values()) {
+        for (OwnedQueue hold : ownedQueuesById.values()) {
             if (hold.state == State.ASSIGNED || hold.state == State.REASSIGNED) {
                 hold.state = mine.contains(hold.queue.queueId()) ? State.ASSIGNED : State.REASSIGNED;
             }
         }
-        if (heldQueues.values().stream().anyMatch(hold -> hold.state == State.REASSIGNED)) {
+        if (ownedQueuesById.values().stream().anyMatch(hold -> hold.state == State.REASSIGNED)) {
             owner.onAssignmentChanged();
         }
         boolean more = false;
         for (int id : mine) {
-            if (!leaving && !heldQueues.containsKey(id)) {
+            if (!leavingGroup && !ownedQueuesById.containsKey(id)) {
                 OwnedQueue hold = new OwnedQueue(new QueueRef(topic, brokerGroup, id));
-                heldQueues.put(id, hold);
+                ownedQueuesById.put(id, hold);
                 fetchOffset(hold);
                 more = true;
             }
         }
-        boolean leaving = this.leaving || heldQueues.values().stream().anyMatch(hold -> hold.state != State.ASSIGNED);
+        boolean leaving =
+                this.leavingGroup || ownedQueuesById.values().stream().anyMatch(hold -> hold.state != State.ASSIGNED);
         return leaving ? RETRY_MILLIS : more ? 0 : SHORT_RETRY_MILLIS;
     }
 
@@ -335,13 +336,13 @@ public final class QueueAssignmentPoller {
     }
 
     private boolean isStillOwned(OwnedQueue hold) {
-        return hold.equals(heldQueues.get(hold.queue.queueId()));
+        return hold.equals(ownedQueuesById.get(hold.queue.queueId()));
     }
 
     /** Returns the queues that were newly assigned since the last call. */
-    synchronized Set<QueueRef> takeAssigned() {
+    synchronized Set<QueueRef> takeNewlyAssignedQueues() {
         Set<QueueRef> arrived = new HashSet<>();
-        for (OwnedQueue hold : heldQueues.values()) {
+        for (OwnedQueue hold : ownedQueuesById.values()) {
             if (hold.readStarted && !hold.listenerNotified && hold.state == State.ASSIGNED) {
                 hold.listenerNotified = true;
                 arrived.add(hold.queue);
@@ -352,21 +353,21 @@ public final class QueueAssignmentPoller {
 
     // --- Revoked queues.
 
-    /** Revokes all of this consumer's queues. Call {@link #takeRevoked} and {@link #leave} next. */
-    synchronized void startLeaving() {
-        leaving = true;
+    /** Revokes all of this consumer's queues. Call {@link #takeRevokedQueues} and {@link #leave} next. */
+    synchronized void startLeavingGroup() {
+        leavingGroup = true;
     }
 
     /**
      * Returns the queues that are being taken away from this consumer. This includes queues that it has already lost
-     * because it had no contact with the leader for too long. Call {@link #releaseRevoked} once the application has
+     * because it had no contact with the leader for too long. Call {@link #releaseRevokedQueues} once the application has
      * processed the messages polled from these queues.
      */
-    synchronized Set<QueueRef> takeRevoked() {
+    synchronized Set<QueueRef> takeRevokedQueues() {
         Set<QueueRef> leaving = new HashSet<>(lostQueues);
         lostQueues.clear();
-        for (OwnedQueue hold : heldQueues.values()) {
-            if (hold.state == State.REASSIGNED || (this.leaving && hold.state == State.ASSIGNED)) {
+        for (OwnedQueue hold : ownedQueuesById.values()) {
+            if (hold.state == State.REASSIGNED || (this.leavingGroup && hold.state == State.ASSIGNED)) {
                 hold.state = State.REVOKING;
                 if (hold.listenerNotified) {
                     leaving.add(hold.queue);
@@ -382,12 +383,12 @@ public final class QueueAssignmentPoller {
      * @param finished whether the messages polled from these queues count as processed; if false, no offset is
      *     committed
      */
-    synchronized CompletableFuture<Void> releaseRevoked(boolean finished) {
-        List<OwnedQueue> ended = heldQueues.values().stream()
+    synchronized CompletableFuture<Void> releaseRevokedQueues(boolean finished) {
+        List<OwnedQueue> ended = ownedQueuesById.values().stream()
                 .filter(hold -> hold.state == State.REVOKING)
                 .toList();
         if (ended.isEmpty()) {
-            return pendingRelease;
+            return pendingQueueRelease;
         }
         List<CompletableFuture<?>> commits = new ArrayList<>();
         for (OwnedQueue hold : ended) {
@@ -400,9 +401,9 @@ public final class QueueAssignmentPoller {
             }
         }
         CompletableFuture<Void> committed = CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new))
-                .thenRun(() -> release(ended));
-        pendingRelease = CompletableFuture.allOf(pendingRelease, committed);
-        return pendingRelease;
+                .thenRun(() -> releaseQueues(ended));
+        pendingQueueRelease = CompletableFuture.allOf(pendingQueueRelease, committed);
+        return pendingQueueRelease;
     }
 
     /**
@@ -423,9 +424,9 @@ public final class QueueAssignmentPoller {
         });
     }
 
-    private synchronized void release(List<OwnedQueue> ended) {
-        ended.stream().filter(this::isStillOwned).forEach(hold -> heldQueues.remove(hold.queue.queueId()));
-        if (!leaving) {
+    private synchronized void releaseQueues(List<OwnedQueue> ended) {
+        ended.stream().filter(this::isStillOwned).forEach(hold -> ownedQueuesById.remove(hold.queue.queueId()));
+        if (!leavingGroup) {
             pollNow();
         }
     }
@@ -441,9 +442,9 @@ public final class QueueAssignmentPoller {
 
     /** Releases the remaining queues and leaves, so that they are reassigned at once. The future never fails. */
     CompletableFuture<Boolean> leave(boolean finished) {
-        startLeaving();
-        Set<QueueRef> unused = takeRevoked();
-        return releaseRevoked(finished).thenCompose(done -> sendLeave()).handle((response, failure) -> {
+        startLeavingGroup();
+        Set<QueueRef> unused = takeRevokedQueues();
+        return releaseRevokedQueues(finished).thenCompose(done -> sendLeave()).handle((response, failure) -> {
             if (failure != null) {
                 log.debug("{}: leaving the group failed reason={}", description, failure.getMessage());
             }
@@ -453,7 +454,7 @@ public final class QueueAssignmentPoller {
 
     private synchronized CompletableFuture<ShareQueuesResponse> sendLeave() {
         leftGroup = true;
-        generation++;
+        requestGeneration++;
         if (call != null) {
             call.cancel();
             call = null;
@@ -472,7 +473,7 @@ public final class QueueAssignmentPoller {
     }
 
     private synchronized void expireLease() {
-        if (leftGroup || heldQueues.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
+        if (leftGroup || ownedQueuesById.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
             return;
         }
         log.warn(
@@ -481,14 +482,14 @@ public final class QueueAssignmentPoller {
                 owner.wasPolledRecently()
                         ? "no leader has responded for " + LEASE_DURATION.toSeconds() + " s"
                         : "the application has not polled for too long",
-                heldQueues.keySet());
-        for (OwnedQueue hold : heldQueues.values()) {
+                ownedQueuesById.keySet());
+        for (OwnedQueue hold : ownedQueuesById.values()) {
             OptionalLong unused = owner.stopQueue(hold.queue);
             if (hold.listenerNotified && (hold.state == State.ASSIGNED || hold.state == State.REASSIGNED)) {
                 lostQueues.add(hold.queue);
             }
         }
-        heldQueues.clear();
+        ownedQueuesById.clear();
         owner.onAssignmentChanged();
         pollNow();
     }

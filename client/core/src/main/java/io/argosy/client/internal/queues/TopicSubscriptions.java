@@ -34,7 +34,7 @@ public final class TopicSubscriptions {
     private static final Logger log = LoggerFactory.getLogger(TopicSubscriptions.class);
 
     /** The maximum time between polls, so that a stalled application cannot keep its queues forever. */
-    static final Duration POLL_PAUSE_MAX = Duration.ofMinutes(5);
+    static final Duration POLL_INTERVAL_MAX = Duration.ofMinutes(5);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
@@ -47,12 +47,12 @@ public final class TopicSubscriptions {
     private final RebalanceListener listener;
     private final PullQueuePrefetcher prefetcher;
     private final Consumer<String> onJoined;
-    private final Consumer<TopicRoute> routes = this::applyRoute;
+    private final Consumer<TopicRoute> routeListener = this::applyRoute;
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
     private final Map<AssignmentKey, QueueAssignmentPoller> pollers = new ConcurrentHashMap<>();
     /** The first offset that the last poll returned from each queue. Those messages may not be processed yet. */
-    private final Map<QueueRef, Long> unprocessedOffsets = new ConcurrentHashMap<>();
+    private final Map<QueueRef, Long> firstUnprocessedOffsets = new ConcurrentHashMap<>();
 
     private final AtomicBoolean assignmentChanged = new AtomicBoolean();
     private volatile boolean polling;
@@ -79,7 +79,7 @@ public final class TopicSubscriptions {
         this.prefetcher = prefetcher;
         this.onJoined = onJoined;
         this.lastPollNanos = link.nanoTime();
-        link.addRouteListener(routes);
+        link.addRouteListener(routeListener);
     }
 
     public Set<String> topics() {
@@ -149,7 +149,7 @@ public final class TopicSubscriptions {
 
     /** From now on, the messages of earlier polls count as processed. */
     public void onPollStarted() {
-        unprocessedOffsets.clear();
+        firstUnprocessedOffsets.clear();
         polling = true;
         pollers.values().forEach(QueueAssignmentPoller::checkLease);
     }
@@ -157,13 +157,13 @@ public final class TopicSubscriptions {
     /** Records the messages that the application is about to process. */
     public void onPolled(List<ReceivedMessage> messages) {
         if (!topics.isEmpty()) {
-            messages.forEach(message -> unprocessedOffsets.putIfAbsent(message.queue(), message.queueOffset()));
+            messages.forEach(message -> firstUnprocessedOffsets.putIfAbsent(message.queue(), message.queueOffset()));
         }
     }
 
     /** Records that the application has committed all polled messages. */
     public void onCommitted() {
-        unprocessedOffsets.clear();
+        firstUnprocessedOffsets.clear();
     }
 
     public void onPollFinished() {
@@ -192,14 +192,14 @@ public final class TopicSubscriptions {
             finished = true;
         } finally {
             for (QueueAssignmentPoller claim : all) {
-                claim.releaseRevoked(finished);
+                claim.releaseRevokedQueues(finished);
             }
             if (!finished) {
                 assignmentChanged.set(true); // The next poll must report the remaining assignment changes.
             }
         }
         Set<QueueRef> arrived = new HashSet<>();
-        all.forEach(claim -> arrived.addAll(claim.takeAssigned()));
+        all.forEach(claim -> arrived.addAll(claim.takeNewlyAssignedQueues()));
         if (!arrived.isEmpty()) {
             listener.assigned(Set.copyOf(arrived));
         }
@@ -214,7 +214,7 @@ public final class TopicSubscriptions {
 
     private void notifyRevoked(Collection<QueueAssignmentPoller> from) {
         Set<QueueRef> leaving = new HashSet<>();
-        from.forEach(claim -> leaving.addAll(claim.takeRevoked()));
+        from.forEach(claim -> leaving.addAll(claim.takeRevokedQueues()));
         if (!leaving.isEmpty()) {
             listener.revoked(Set.copyOf(leaving));
         }
@@ -225,7 +225,7 @@ public final class TopicSubscriptions {
     }
 
     public void close() {
-        link.removeRouteListener(routes);
+        link.removeRouteListener(routeListener);
         List<QueueAssignmentPoller> all = new ArrayList<>();
         List.copyOf(topics).forEach(topic -> all.addAll(removeSubscription(topic)));
         leaveGroup(all);
@@ -247,7 +247,7 @@ public final class TopicSubscriptions {
         if (going.isEmpty()) {
             return;
         }
-        going.forEach(QueueAssignmentPoller::startLeaving);
+        going.forEach(QueueAssignmentPoller::startLeavingGroup);
         boolean finished = false;
         try {
             notifyRevoked(going);
@@ -274,7 +274,7 @@ public final class TopicSubscriptions {
         @Override
         public OptionalLong stopQueue(QueueRef queue) {
             OptionalLong end = prefetcher.stopQueue(queue);
-            Long first = unprocessedOffsets.get(queue);
+            Long first = firstUnprocessedOffsets.get(queue);
             return first == null || end.isEmpty() ? end : OptionalLong.of(Math.min(first, end.getAsLong()));
         }
 
@@ -286,7 +286,7 @@ public final class TopicSubscriptions {
 
         @Override
         public boolean wasPolledRecently() {
-            return polling || link.nanoTime() - lastPollNanos < POLL_PAUSE_MAX.toNanos();
+            return polling || link.nanoTime() - lastPollNanos < POLL_INTERVAL_MAX.toNanos();
         }
     }
 }

@@ -45,8 +45,8 @@ public final class InFlightLimiter {
 
     private final int requestsMax;
     private final long bytesMax;
-    private final List<SourceState> sources = new ArrayList<>(2);
-    private int nextSource;
+    private final List<SourceState> requestSources = new ArrayList<>(2);
+    private int nextSourceIndex;
     private int requestsInFlight;
     private long bytesInFlight;
 
@@ -62,7 +62,7 @@ public final class InFlightLimiter {
     public void addSource(RequestSource source) {
         lock.lock();
         try {
-            sources.add(new SourceState(source));
+            requestSources.add(new SourceState(source));
         } finally {
             lock.unlock();
         }
@@ -75,10 +75,10 @@ public final class InFlightLimiter {
     public List<Request> takeReadyRequests() {
         List<Request> leaving = List.of();
         while (advanceToReadySource()) {
-            SourceState gate = sources.get(nextSource);
+            SourceState gate = requestSources.get(nextSourceIndex);
             Request next = gate.source.nextRequest();
             gate.requestsInFlight++;
-            nextSource = (nextSource + 1) % sources.size();
+            nextSourceIndex = (nextSourceIndex + 1) % requestSources.size();
             requestsInFlight++;
             bytesInFlight += next.sizeBytes();
             if (leaving.isEmpty()) {
@@ -90,14 +90,14 @@ public final class InFlightLimiter {
     }
 
     private boolean advanceToReadySource() {
-        for (int i = 0; i < sources.size(); i++) {
-            SourceState gate = sources.get(nextSource);
+        for (int i = 0; i < requestSources.size(); i++) {
+            SourceState gate = requestSources.get(nextSourceIndex);
             boolean hasRoom =
                     (requestsInFlight < requestsMax && bytesInFlight < bytesMax) || gate.requestsInFlight == 0;
             if (hasRoom && gate.source.hasReadyRequest()) {
                 return true;
             }
-            nextSource = (nextSource + 1) % sources.size();
+            nextSourceIndex = (nextSourceIndex + 1) % requestSources.size();
         }
         return false;
     }
@@ -115,7 +115,7 @@ public final class InFlightLimiter {
     /** Releases a request whose messages have all completed. The caller must hold the limiter's lock. */
     public void releaseRequest(RequestSource source) {
         requestsInFlight--;
-        for (SourceState gate : sources) {
+        for (SourceState gate : requestSources) {
             if (gate.source == source) {
                 gate.requestsInFlight--;
             }

@@ -39,7 +39,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected final long lingerNanos;
     protected final long deliveryTimeoutNanos;
     /** A tenth of the delivery timeout. An unsent message this close to its deadline fails without being sent. */
-    protected final long expiryMarginNanos;
+    protected final long deliveryDeadlineMarginNanos;
 
     protected FlushTracker flushTracker = new FlushTracker();
     protected boolean closed;
@@ -58,7 +58,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         this.firstQueueSeed = context.firstQueueSeed();
         this.lingerNanos = options.linger().toNanos();
         this.deliveryTimeoutNanos = options.deliveryTimeout().toNanos();
-        this.expiryMarginNanos = deliveryTimeoutNanos / 10;
+        this.deliveryDeadlineMarginNanos = deliveryTimeoutNanos / 10;
         this.lastExpiryCheckNanos = link.nanoTime();
     }
 
@@ -67,8 +67,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * in flight. Subclasses call this at the end of their constructor.
      */
     protected final void start() {
-        stopExpiryCheck =
-                link.schedulePeriodic(Duration.ofNanos(expiryMarginNanos / 2).plusMillis(1), this::failExpired);
+        stopExpiryCheck = link.schedulePeriodic(
+                Duration.ofNanos(deliveryDeadlineMarginNanos / 2).plusMillis(1), this::failExpiredSends);
         limiter.addSource(this);
     }
 
@@ -76,10 +76,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected abstract long lingerLeftNanos(L lane);
 
     /** Lets the lane send as soon as the limit on requests in flight allows. */
-    protected abstract void makeReady(L lane);
+    protected abstract void markReadyToSend(L lane);
 
     /** Lets the lane wait for a larger batch, and checks it again after the given time at the latest. */
-    protected abstract void linger(L lane, long nanos);
+    protected abstract void startLinger(L lane, long nanos);
 
     /** Marks all queued messages as ready to send, without waiting for their linger time to end. */
     protected abstract void skipLinger();
@@ -89,10 +89,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * early, so the predicate must be like "has timed out": if it does not match an element, it must not match a newer
      * one.
      */
-    protected abstract List<M> takeUnsent(Predicate<M> meant);
+    protected abstract List<M> takeUnsentMessages(Predicate<M> meant);
 
     /** Runs {@code change} with the producer's lock held, then sends all ready requests outside the lock. */
-    protected final void updateAndSend(Runnable change) {
+    protected final void runLockedThenSendReady(Runnable change) {
         List<InFlightLimiter.Request> leaving;
         lock.lock();
         try {
@@ -117,9 +117,9 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         }
         long leftNanos = lingerLeftNanos(lane);
         if (leftNanos <= 0) {
-            makeReady(lane);
+            markReadyToSend(lane);
         } else {
-            linger(lane, leftNanos);
+            startLinger(lane, leftNanos);
         }
     }
 
@@ -153,12 +153,13 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * would reach the cluster but time out before the response arrives. Under overload, all messages would then time
      * out with an unknown outcome.
      */
-    private void failExpired() {
+    private void failExpiredSends() {
         List<M> late;
         lock.lock();
         try {
             lastExpiryCheckNanos = link.nanoTime();
-            late = takeUnsent(send -> lastExpiryCheckNanos + expiryMarginNanos - send.deadlineNanos >= 0);
+            late = takeUnsentMessages(
+                    send -> lastExpiryCheckNanos + deliveryDeadlineMarginNanos - send.deadlineNanos >= 0);
         } finally {
             lock.unlock();
         }
@@ -188,7 +189,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         } finally {
             lock.unlock();
         }
-        ended.seal();
+        ended.markNoMoreSends();
         InFlightLimiter.sendAll(leaving);
         return all;
     }
@@ -199,7 +200,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         lock.lock();
         try {
             closed = true;
-            dropped = takeUnsent(send -> true);
+            dropped = takeUnsentMessages(send -> true);
         } finally {
             lock.unlock();
         }

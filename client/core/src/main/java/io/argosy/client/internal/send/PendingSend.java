@@ -22,7 +22,7 @@ public abstract class PendingSend {
     /** Whether an earlier attempt had an unknown outcome. */
     public boolean maybeStored;
 
-    public int routeRetries;
+    public int staleRouteRetryCount;
 
     protected PendingSend(long deadlineNanos, FlushTracker flushTracker) {
         this.deadlineNanos = deadlineNanos;
@@ -36,7 +36,7 @@ public abstract class PendingSend {
      * Returns the exception to report to the application. If an earlier attempt may have stored the message, a
      * retryable failure or a rejection is reported as an unknown outcome instead.
      */
-    protected final ArgosyException reportedFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
+    protected final ArgosyException toReportedException(SenderToProducerCallbacks owner, ArgosyException failure) {
         return maybeStored && (failure.retryable() || failure instanceof ArgosyException.Refused)
                 ? owner.toException(new CallFailure(
                         CallFailure.Kind.UNKNOWN_OUTCOME,

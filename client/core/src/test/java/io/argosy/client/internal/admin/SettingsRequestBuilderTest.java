@@ -16,7 +16,7 @@ final class SettingsRequestBuilderTest {
     private static final long LAGGING_CLOCK_MILLIS = 10;
 
     @Test
-    void alterTopicRequestIncludesSettingsABrokerGroupMissedDespiteClockSkew() {
+    void alterTopicRequestUpdatesAnOutdatedBrokerGroupDespiteClockSkew() {
         TopicInfo old = TopicInfo.newBuilder()
                 .setRetentionMillis(1)
                 .setChangedMillis(100)

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class TopicLaneSelectorTest {
 
     @Test
-    void messageGroupsMoveOnlyToANewlyAddedBrokerGroup() {
+    void addingABrokerGroupMovesNoMessageGroupBetweenExistingBrokerGroups() {
         List<String> three = List.of("g1", "g2", "g3");
         List<String> four = List.of("g4", "g3", "g2", "g1");
         int[] homes = new int[4];

@@ -28,7 +28,7 @@ final class NewQueueAutoAssignerTest {
             startOffsets::put);
 
     @Test
-    void eachNewQueueIsStartedOnce() {
+    void eachNewQueueIsAssignedOnce() {
         topic.add(List.of(firstQueue));
 
         topic.applyRoute(List.of(firstQueue, secondQueue));
@@ -40,11 +40,11 @@ final class NewQueueAutoAssignerTest {
     }
 
     @Test
-    void newQueuesAreStartedBeforeRemovedQueuesAreDropped() {
+    void newQueuesAreAssignedBeforeRemovedQueuesAreDropped() {
         topic.add(List.of(firstQueue));
         TopicRoute route = new TopicRoute("t", List.of(new RouteQueue("t", "h", 0, true, true)), List.of("h"));
         List<QueueRef> ended = new ArrayList<>();
-        assertThat(topic.hasApplied(route)).isFalse();
+        assertThat(topic.hasAppliedRoute(route)).isFalse();
 
         topic.applyRoute(route, "g"::equals, ended::add);
         assertThat(ended).isEmpty();
@@ -52,7 +52,7 @@ final class NewQueueAutoAssignerTest {
 
         assertThat(startOffsets).containsOnlyKeys(new QueueRef("t", "h", 0));
         assertThat(ended).containsExactly(firstQueue);
-        assertThat(topic.hasApplied(route)).isTrue();
+        assertThat(topic.hasAppliedRoute(route)).isTrue();
     }
 
     @Test
@@ -64,7 +64,7 @@ final class NewQueueAutoAssignerTest {
         topic.applyRoute(route, group -> false, ended::add);
 
         assertThat(ended).isEmpty();
-        assertThat(topic.hasApplied(route)).isFalse();
+        assertThat(topic.hasAppliedRoute(route)).isFalse();
     }
 
     @Test

@@ -45,14 +45,14 @@ final class InFlightLimiterTest {
     void sourcesShareTheInFlightLimitRoundRobin() {
         InFlightLimiter limiter = limiter(3, 1_000);
 
-        assertThat(readyRequests(limiter)).containsExactly("a", "b", "a");
-        assertThat(readyRequests(limiter)).isEmpty();
+        assertThat(takeReadyRequestSourceNames(limiter)).containsExactly("a", "b", "a");
+        assertThat(takeReadyRequestSourceNames(limiter)).isEmpty();
         limiter.releaseBytes(10);
         limiter.releaseRequest(a);
-        assertThat(readyRequests(limiter)).containsExactly("b");
+        assertThat(takeReadyRequestSourceNames(limiter)).containsExactly("b");
         limiter.releaseBytes(10);
         limiter.releaseRequest(a);
-        assertThat(readyRequests(limiter)).as("b has no more").containsExactly("a");
+        assertThat(takeReadyRequestSourceNames(limiter)).as("b has no more").containsExactly("a");
     }
 
     /** Requests to a broker group that is down keep their places. */
@@ -60,22 +60,22 @@ final class InFlightLimiterTest {
     void busySourceDoesNotStarveOtherSources() {
         InFlightLimiter limiter = new InFlightLimiter(3, 1_000);
         limiter.addSource(a);
-        assertThat(readyRequests(limiter)).containsExactly("a", "a", "a");
+        assertThat(takeReadyRequestSourceNames(limiter)).containsExactly("a", "a", "a");
 
         limiter.addSource(new FakeSource("b", 2));
 
-        assertThat(readyRequests(limiter)).containsExactly("b");
-        assertThat(readyRequests(limiter)).isEmpty();
+        assertThat(takeReadyRequestSourceNames(limiter)).containsExactly("b");
+        assertThat(takeReadyRequestSourceNames(limiter)).isEmpty();
     }
 
     @Test
     void sourcesShareTheByteLimit() {
         InFlightLimiter limiter = limiter(100, 15);
 
-        assertThat(readyRequests(limiter)).containsExactly("a", "b");
+        assertThat(takeReadyRequestSourceNames(limiter)).containsExactly("a", "b");
         limiter.releaseBytes(10);
-        assertThat(readyRequests(limiter)).containsExactly("a");
-        assertThat(readyRequests(limiter)).isEmpty();
+        assertThat(takeReadyRequestSourceNames(limiter)).containsExactly("a");
+        assertThat(takeReadyRequestSourceNames(limiter)).isEmpty();
     }
 
     private InFlightLimiter limiter(int requestsMax, long bytesMax) {
@@ -85,7 +85,7 @@ final class InFlightLimiterTest {
         return limiter;
     }
 
-    private static List<String> readyRequests(InFlightLimiter limiter) {
+    private static List<String> takeReadyRequestSourceNames(InFlightLimiter limiter) {
         return limiter.takeReadyRequests().stream()
                 .map(request -> ((FakeRequest) request).sourceName())
                 .toList();
