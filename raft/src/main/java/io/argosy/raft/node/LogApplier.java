@@ -266,7 +266,7 @@ final class LogApplier implements SteppedWorker {
 
     /**
      * Returns the given delay before a failed attempt to apply entries is retried. During shutdown, returns
-     * {@code ENDED} instead, which stops the applier.
+     * {@code WORKER_STOPPED} instead, which stops the applier.
      */
     private long retryDelayUnlessStopping(long nanos) {
         return draining ? WORKER_STOPPED : nanos;

@@ -102,8 +102,8 @@ final class RaftLogWriter implements SteppedWorker {
     /** Whether this Raft group is configured for asynchronous flush, which acknowledges entries before fsync (D3). */
     private volatile boolean asyncFlushConfigured;
     /**
-     * Whether asynchronous flush is currently in effect. A change of the requested mode, {@code async}, is copied here
-     * at the start of the next batch of writes.
+     * Whether asynchronous flush is currently in effect. A change of the requested mode, {@code asyncFlush}, is copied
+     * here at the start of the next batch of writes.
      */
     private boolean asyncFlushActive;
 
@@ -322,7 +322,7 @@ final class RaftLogWriter implements SteppedWorker {
     /**
      * Runs the disk operation that {@link #selectWork} took from the queue, such as writing a batch of entries or trimming
      * the log. Returns the nanoseconds to wait before the next call: 0 normally, a retry delay if the disk is full, or
-     * {@code ENDED} if the writer has stopped.
+     * {@code WORKER_STOPPED} if the writer has stopped.
      */
     long performWork() {
         if (!performWrites()) {

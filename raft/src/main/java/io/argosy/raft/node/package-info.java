@@ -15,7 +15,7 @@
  *   <li>Log repair: IDLE to LOCATING (skipped if the range and previous term are known) when entries are missing, to
  *       FILLING, to INSERTING when the segment is complete, and back to IDLE. Each peer request passes through WAITING,
  *       and a failure at every peer returns to IDLE.
- *   <li>Scrub: RESTING to LOG on the interval or on request, then SMALL_FILES, STATE and RESTING as each part ends.
+ *   <li>Scrub: IDLE to LOG on the interval or on request, then SMALL_FILES, STATE and IDLE as each part ends.
  * </ul>
  */
 @NullMarked

@@ -62,8 +62,9 @@ final class FifoDeliveryScheduler {
     final class PendingMessageGroup {
         private final int hash;
         /**
-         * The next offsets to deliver for this message group, in ascending order, at array indexes {@code offsetCacheHead} to
-         * {@code tail - 1}. Offsets are removed lazily, so some may already be acknowledged or in flight.
+         * The next offsets to deliver for this message group, in ascending order, at array indexes
+         * {@code offsetCacheHead} to {@code offsetCacheTail - 1}. Offsets are removed lazily, so some may already be
+         * acknowledged or in flight.
          */
         private long[] nextOffsetsToDeliver = NO_OFFSETS;
 

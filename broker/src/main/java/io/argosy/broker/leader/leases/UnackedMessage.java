@@ -33,7 +33,7 @@ final class UnackedMessage {
     /** How many times the consumer has retried the receive request that delivered this message. */
     int resendCount;
 
-    /** Failures that were not the message's fault, such as a lost response. They do not count as attempts. */
+    /** Failures that were not the message's fault, such as a lost response. Exempt from the attempt limit. */
     int failuresNotCountedAsAttempts;
 
     UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {

@@ -4,18 +4,18 @@
  * <p>{@link SubscriptionDispatcher} chooses the messages that a consumer receives. {@link LeaseTable} keeps a {@link UnackedMessage}
  * for each of them until the consumer group has finished with it. A delivery has these states:
  * <ul>
- *   <li>{@code OUT}: the message is leased, and invisible to other consumers until the lease expires.
- *   <li>{@code COMES_AGAIN}: the lease has expired, and the message waits for redelivery.
+ *   <li>{@code IN_FLIGHT}: the message is leased, and invisible to other consumers until the lease expires.
+ *   <li>{@code AWAITING_RETRY}: the lease has expired, and the message waits for redelivery.
  *   <li>{@code MOVING_TO_DLQ}: the last attempt has ended, and the message is being moved to the dead-letter queue.
  * </ul>
  * <pre>
- * from         to           event
- * (none)       OUT          a consumer receives the message, or a new leader loads its lease
- * OUT          OUT          the lease is renewed, changed or negatively acknowledged, or its consumer is gone
- * OUT          COMES_AGAIN  the lease expires and attempts remain, or the response was never sent
- * OUT          MOVING_TO_DLQ   the lease of the last attempt expires
- * COMES_AGAIN  OUT          the message is redelivered, or reserved for a move to the dead-letter queue
- * any          (none)       the message is acknowledged, dead-lettered, skipped or deleted by retention
+ * from            to              event
+ * (none)          IN_FLIGHT       a consumer receives the message, or a new leader loads its lease
+ * IN_FLIGHT       IN_FLIGHT       the lease is renewed, changed or negatively acknowledged, or its consumer is gone
+ * IN_FLIGHT       AWAITING_RETRY  the lease expires and attempts remain, or the response was never sent
+ * IN_FLIGHT       MOVING_TO_DLQ   the lease of the last attempt expires
+ * AWAITING_RETRY  IN_FLIGHT       the message is redelivered, or reserved for a move to the dead-letter queue
+ * any             (none)          the message is acknowledged, dead-lettered, skipped or deleted by retention
  * </pre>
  *
  * <p>Each attempt without an acknowledgement has an {@link DeliveryFailureKind}, which determines whether it counts towards the maximum

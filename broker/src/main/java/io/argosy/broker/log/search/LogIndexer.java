@@ -72,7 +72,7 @@ public final class LogIndexer implements AutoCloseable {
 
     private long seenLogBytes = Long.MAX_VALUE;
     private boolean writeRateHigh;
-    /** Entries below this index were left unindexed until the write rate falls; 0 if none were. */
+    /** Entries skipped below this index are indexed when the write rate falls; 0 if none were. */
     private long indexingSkippedBelowIndex;
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint, and nothing depends on it.

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
  * @param lag the number of retained messages that the group has not acknowledged
  * @param oldestMillis the store time of the oldest such message; empty if there is none
  * @param inFlight the number of messages delivered and not acknowledged
- * @param completedCount the number of messages acknowledged, skipped or deleted unread; {@code done + lag} is the total ever
- *     written
+ * @param completedCount the number of messages acknowledged, skipped or deleted unread;
+ *     {@code completedCount + lag} is the total ever written
  * @param deletedUnreadCount the number of messages deleted before the group read them; see {@link QueueView}
  */
 public record TopicProgress(

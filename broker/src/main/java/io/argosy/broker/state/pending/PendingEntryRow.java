@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  */
 final class PendingEntryRow {
 
-    /** A row's delivery times must differ by less, or the leader would reread a large entry for each message. */
+    /** Messages share a row only within this span, or the leader would reread a large entry for each one. */
     static final int DUE_TIME_SPREAD_LIMIT_MILLIS = 1000;
 
     private static final byte VERSION = 1;

@@ -7,17 +7,17 @@
  * <p>The states ({@link io.argosy.broker.state.pending.PendingMessage.State}) and the commands that change them:
  * <pre>
  * from       to         command                   trigger
- * (none)     WAITS      HOLD, HOLD_COMPACT        a producer sends a delayed message
+ * (none)     DELAYED    HOLD, HOLD_COMPACT        a producer sends a delayed message
  * (none)     HALF       HOLD, HOLD_COMPACT        a producer sends a half message
- * WAITS      (none)     RELEASE, RELEASE_COMPACT  the delivery time has come; the message is enqueued
- * WAITS      WITHDRAWN  WITHDRAW                  the message is canceled
+ * DELAYED    (none)     RELEASE, RELEASE_COMPACT  the delivery time has come; the message is enqueued
+ * DELAYED    WITHDRAWN  WITHDRAW                  the message is canceled
  * HALF       COMMITTED  RELEASE, RELEASE_COMPACT  the transaction commits; the message is enqueued
  * HALF       WITHDRAWN  WITHDRAW                  the transaction is rolled back
  * COMMITTED  (none)     FORGET, WITHDRAW          the record expired, 10 minutes after the commit
  * WITHDRAWN  (none)     FORGET, WITHDRAW          the record expired, a day after the delivery or arrival time
  * </pre>
  * COMMITTED and WITHDRAWN are <i>outcome records</i> without message bytes, which let a retried request get a
- * consistent response. Only the first entry that ends WAITS or HALF takes effect, so a message is enqueued at most
+ * consistent response. Only the first entry that ends DELAYED or HALF takes effect, so a message is enqueued at most
  * once.
  *
  * <p>From feature level 9 on, the message bytes stay in the log entry, and the state has one row for the whole entry. A

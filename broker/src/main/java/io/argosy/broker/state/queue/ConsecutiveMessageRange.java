@@ -26,7 +26,7 @@ import java.nio.ByteOrder;
  * </pre>
  *
  * <p>Ranges have a size from feature level 16 on; older ranges count as 0 bytes. To keep rows short, only a row's first
- * range stores {@code bytesBefore}, and only if it is not 0.
+ * range stores {@code cumulativeBytesAtStart}, and only if it is not 0.
  */
 public final class ConsecutiveMessageRange {
 

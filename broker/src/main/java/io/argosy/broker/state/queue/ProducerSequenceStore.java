@@ -151,7 +151,7 @@ final class ProducerSequenceStore {
         evictOldRows(timeMillis);
     }
 
-    /** Records the batch as its producer's latest for its queue. Call {@link #finishLogEntry} after the last. */
+    /** Records the producer's latest batch for a queue. Call {@link #finishLogEntry} after the entry's last. */
     void recordMultiQueueBatch(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, logIndex);
         if (multiQueueRowBuffer.remaining() < ENTRY_HEADER_BYTES + ENTRY_ROW_BYTES_PER_BATCH) {

@@ -53,8 +53,8 @@ final class GrpcCall<Q, R> {
             HostPort server, MethodDescriptor<Q, R> method, CallOptions options, RequestHeaderSigner signer) {}
 
     /**
-     * The state of the underlying gRPC call. It begins as NEW, becomes OPEN in {@link #start}, and FINISHED in
-     * {@link #halfClose}. From any state, {@link #cancel} cancels the call and makes it LEFT.
+     * The state of the underlying gRPC call. It begins as NEW, becomes OPEN in {@link #start}, and HALF_CLOSED in
+     * {@link #halfClose}. From any state, {@link #cancel} cancels the call and makes it CANCELED.
      */
     private enum State {
         /** The gRPC call has not been started yet. */

@@ -6,12 +6,12 @@
  * <p>{@link io.argosy.client.internal.queues.QueueAssignmentPoller} tracks each queue of a subscription through these
  * states:
  * <ul>
- *   <li>MINE: the leader has assigned the queue to this consumer. It becomes UNWANTED when a response of the leader
- *       omits it, or ENDING when the consumer leaves the group.
- *   <li>UNWANTED: the leader has revoked the queue. It becomes MINE if a response assigns it again, or ENDING when the
- *       application next polls.
- *   <li>ENDING: the rebalance listener is running. The queue then becomes ENDED.
- *   <li>ENDED: the offset is being committed. The queue is then released to the leader.
+ *   <li>ASSIGNED: the leader has assigned the queue to this consumer. It becomes REASSIGNED when a response of the
+ *       leader omits it, or REVOKING when the consumer leaves the group.
+ *   <li>REASSIGNED: the leader has revoked the queue. It becomes ASSIGNED if a response assigns it again, or REVOKING
+ *       when the application next polls.
+ *   <li>REVOKING: the rebalance listener is running. The queue then becomes COMMITTING.
+ *   <li>COMMITTING: the offset is being committed. The queue is then released to the leader.
  * </ul>
  *
  * <p>The consumer holds its queues under a lease that each successful response renews. If that lease expires, all
