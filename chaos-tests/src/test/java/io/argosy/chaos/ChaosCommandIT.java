@@ -24,6 +24,7 @@ class ChaosCommandIT {
         JsonNode result =
                 new ObjectMapper().readTree(directory.resolve("result.json").toFile());
         assertThat(result.get("faults")).hasToString("{\"KILL\":1}");
+        assertThat(result.get("totals").fieldNames()).toIterable().contains("unknown", "unknownButStored", "again");
         assertThat(result.at("/totals/stored").asLong()).isPositive();
         assertThat(result.at("/totals/delivered").asLong()).isPositive();
         assertThat(result.get("anomalies")).isNotEmpty().allMatch(count -> count.asLong() == 0);

@@ -1,5 +1,6 @@
 package io.argosy.chaos.history;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.argosy.chaos.history.MessageHistoryTable.Block;
 import io.argosy.chaos.history.MessageHistoryTable.GroupDeliveries;
 import java.util.ArrayList;
@@ -361,10 +362,10 @@ public final class ChaosHistoryChecker {
             long sent,
             long stored,
             long failed,
-            long unknownOutcomes,
-            long storedWithUnknownOutcome,
-            long deliveryCount,
-            long redeliveryCount,
+            @JsonProperty("unknown") long unknownOutcomes,
+            @JsonProperty("unknownButStored") long storedWithUnknownOutcome,
+            @JsonProperty("delivered") long deliveryCount,
+            @JsonProperty("again") long redeliveryCount,
             long messageGroups) {}
 
     /**

@@ -70,7 +70,7 @@ public record TopicView(
         long untilMillis = change.retentionGracePeriod().untilMillis();
         if (change.retention().isEmpty() || (untilMillis != 0 && wanted.equals(retention))) {
             return retentionGracePeriod; // A retried command must not prolong the time for which the old retention
-                                         // applies.
+            // applies.
         }
         return untilMillis != 0 && wanted.compareTo(counts) < 0
                 ? new RetentionGracePeriod(untilMillis, counts)
