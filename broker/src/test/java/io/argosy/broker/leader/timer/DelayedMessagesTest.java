@@ -734,7 +734,9 @@ class DelayedMessagesTest implements LeadershipView {
                 leader.clock);
         var request =
                 RecallMessageRequest.newBuilder().setTopic(resource("bills")).setRecallHandle(handle);
-        ByteString response = invokeHandler(ProducerRpcMethods.recallMessageHandler(call), request.build());
+        var handler = LeaderRpcHandler.withRequestParser(
+                RecallMessageRequest.parser(), ProducerRpcMethods.recallMessageHandler(call));
+        ByteString response = invokeHandler(handler::handle, request.build().toByteString());
         return parse(RecallMessageResponse.parser(), response);
     }
 
