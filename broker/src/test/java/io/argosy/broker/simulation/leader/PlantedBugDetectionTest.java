@@ -280,7 +280,7 @@ class PlantedBugDetectionTest {
                         "a batch that is sent again waits twice",
                         "state/queue/CompactBatchApplier.java",
                         "return row >= 0 && batch.sequence()",
-                        "return row >= 0 && !batch.isPending() && batch.sequence()",
+                        "return row >= 0 && !batch.hasDelayedOrHalfMessages() && batch.sequence()",
                         89_647),
                 new Fault(
                         Rule.STATUS_CHECK,
