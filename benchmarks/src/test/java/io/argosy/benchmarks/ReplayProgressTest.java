@@ -20,7 +20,7 @@ class ReplayProgressTest {
     }
 
     @Test
-    void waitingReplicaHasNoProgress() {
+    void waitingForReplicaLineIsNotParsedAsProgress() {
         assertThat(ReplayProgress.parse("restore: waiting for replica 2")).isEmpty();
     }
 

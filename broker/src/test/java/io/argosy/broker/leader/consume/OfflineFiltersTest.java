@@ -133,7 +133,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     /** There may have been no look for long when a consumer asks again, nor between that and what an operator does. */
     @Test
-    void filterIsOfflineSinceItsLastUseAndStaysRemovedOnceDropped() {
+    void offlineFilterReportsItsLastUseAndDoesNotReappearAfterDeletion() {
         createTopic(TopicType.NORMAL);
         filters = tagFilters("a", "b");
         send("b1", "b", "");

@@ -46,7 +46,7 @@ final class PublishTopicResolverTest {
     }
 
     @Test
-    void topicIsCreatedNormallyBelowTheFeatureLevel() {
+    void recreatedTopicInheritsNoConsumerGroupsIfTheFeatureLevelIsTooLow() {
         assertThat(leader.groupTable.subscribers(autoCreateTopic(false))).isEmpty();
     }
 

@@ -172,7 +172,7 @@ final class BrokerGroupRouteCacheTest {
 
     /** A new group need not wait for them: their admin ports may be out of its reach. */
     @Test
-    void brokerGroupsWithoutSettingsAreNotListedAsSettingsSources() {
+    void brokerGroupsKnownToHaveNoClusterSettingsAreNotAskedForThem() {
         assertThat(routeCache.possibleClusterSettingsSources())
                 .as("no name server has answered")
                 .isEmpty();
