@@ -12,6 +12,7 @@ Usage: scripts/bench-compare.sh [--parts PART,...] [--baseline CHECKOUT] [--roun
        scripts/bench.sh --list-rows | --report [--dir DIR]
 
 Warms up each system, measures the systems in alternating rounds, and updates the benchmark pages and both READMEs.
+scripts/bench.sh publishes nothing.
 The published parts take up to 30 minutes on two cores, and need 12 GiB of memory and 50 GB of free disk space.
 
   --parts P,...        run only these parts (default: the four published parts)
@@ -37,7 +38,7 @@ that prefix. By default, scripts/bench.sh runs all of them for three rounds.
   --rows P,..., --runs N  the same as --parts and --rounds
   --against S,...         also measure kafka or rocketmq, which Maven downloads on first use (default: none)
   --configurations C,...  run only these configurations, such as argosy,kafka-fsync (default: all of each system)
-  --warm-up S             seconds before each measurement (default 30)
+  --warm-up S             seconds before each measurement (default 30, at least 4)
   --seconds S             seconds to measure, excluding intervals that other processes disturb (default 60)
   --minutes N             shorten the warm-up and measurement to fit this time, but not below 4 s and 8 s
   --report                only print the tables of all results so far

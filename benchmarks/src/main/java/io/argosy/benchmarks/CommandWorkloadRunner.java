@@ -58,8 +58,7 @@ final class CommandWorkloadRunner {
         double scale = Math.min(settings.scaleFactor(), scaleForTimeLimit(turns));
         int warmUp = Math.max(WARM_UP_SECONDS_MIN, (int) (warmUpSeconds * scale));
         int measured = Math.max(MEASURED_SECONDS_MIN, (int) (measuredSeconds * scale));
-        System.out.printf(
-                Locale.ROOT, "estimated time: %.0f minutes%n", estimateSeconds(turns, warmUp + measured) / 60);
+        System.out.printf(Locale.ROOT, "estimated time: %.0f min%n", estimateSeconds(turns, warmUp + measured) / 60);
         int failures = 0;
         for (ClusterRun turn : turns) {
             ComparedSystem cluster = clusters.apply(turn.workloads.get(0));
@@ -80,6 +79,7 @@ final class CommandWorkloadRunner {
                         2L * warmUp + 4L * measured + 10L * workload.estimatedOverheadSeconds() + 240);
                 try {
                     if (!warm && workload.use() != ClusterUse.COLD) {
+                        System.out.println("warming up the cluster; the next table is not a result");
                         String produce = "produce --queues 8 " + configuration.throughputArguments();
                         cluster.runCommand(
                                 buildCommandLine(produce, Math.min(CLUSTER_WARM_UP_SECONDS, measured), 2), timeout);

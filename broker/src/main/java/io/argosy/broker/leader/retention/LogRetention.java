@@ -433,7 +433,11 @@ public final class LogRetention {
             proposing = false;
             if (outcome.isDone()) {
                 phases.endPhase("commit");
-                log.info("trimmed the log upToIndex={} share={} {}", upToIndex, usedRatio, phases);
+                log.info(
+                        "trimmed the log upToIndex={} usedPercent={} {}",
+                        upToIndex,
+                        Math.round(100 * usedRatio),
+                        phases);
             } else {
                 log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
             }
