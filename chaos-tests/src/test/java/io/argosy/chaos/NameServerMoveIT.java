@@ -49,7 +49,7 @@ class NameServerMoveIT {
             Path config = cluster.directory().resolve("broker-1.yaml");
             Files.writeString(config, Files.readString(config).replace("namesrv: 127.0.0.1", "namesrv: names.test"));
             cluster.restart(1);
-            Process producer = start("produce", "moved", "--endpoints=names.test:" + port, "--timeout=60s");
+            Process producer = start("produce", "moved", "--file=-", "--endpoints=names.test:" + port, "--timeout=60s");
             try (PrintStream lines = new PrintStream(producer.getOutputStream(), true, UTF_8)) {
                 lines.println("before");
                 await().ignoreExceptions()

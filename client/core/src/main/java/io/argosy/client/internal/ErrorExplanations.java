@@ -57,7 +57,10 @@ final class ErrorExplanations {
         }
         return switch (status.getCode()) {
             case OK -> server + " ended the request without a response; it may be stopping";
-            case DEADLINE_EXCEEDED -> server + " did not respond in time; it may be overloaded, frozen or unreachable";
+            // An HTTP port ignores a TLS handshake.
+            case DEADLINE_EXCEEDED ->
+                server + " did not respond in time; it may be overloaded, frozen or unreachable"
+                        + (tls ? portAdvice : "");
             case UNIMPLEMENTED ->
                 server + " does not support this request: it is older than this client and must be upgraded, or the"
                         + " port belongs to another service" + portAdvice;
