@@ -23,8 +23,10 @@ class TraceContextTest {
 
     private static Message withSendSpan(Message message) {
         Scope scope = Span.wrap(SEND_SPAN).makeCurrent();
-        try (scope) {
+        try {
             return message.withTraceContext();
+        } finally {
+            scope.close();
         }
     }
 

@@ -462,7 +462,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void subscriptionsCountTowardsThePerUserSessionMemoryLimit() {
         ByteBudget memory = limits.sessionMemoryBudget();
-        TestStream first = openStreamAs("tenant").negotiate(consumerSettings(4_000, "*"));
+        openStreamAs("tenant").negotiate(consumerSettings(4_000, "*"));
         assertThat(memory.usedBytes()).isGreaterThan(4_000 * 64);
         memory.forUser("tenant").forceReserve(memory.capacityBytes() / 2);
 
