@@ -69,8 +69,7 @@ public record TopicView(
         Duration counts = retentionAt(entryTimeMillis);
         long untilMillis = change.retentionGracePeriod().untilMillis();
         if (change.retention().isEmpty() || (untilMillis != 0 && wanted.equals(retention))) {
-            return retentionGracePeriod; // A retried command must not prolong the time for which the old retention
-            // applies.
+            return retentionGracePeriod; // A retried command must not prolong the grace period.
         }
         return untilMillis != 0 && wanted.compareTo(counts) < 0
                 ? new RetentionGracePeriod(untilMillis, counts)
