@@ -111,7 +111,7 @@ final class BrokerListenerWiring {
         topicAndGroupSync = new TopicAndGroupSettingsSync(
                 new SettingsSynchronizer(topics, state.consumerGroups()),
                 () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS_SYNC),
-                () -> state.features().isOn(Feature.RESERVES),
+                state.features(),
                 leading.proposer(),
                 otherBrokerGroupConnections,
                 context.clock);

@@ -4,6 +4,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
@@ -71,6 +72,7 @@ public final class BrokerFixtures {
                 0,
                 RetentionGracePeriod.NONE,
                 0,
-                0);
+                0,
+                MessagePolicy.NONE);
     }
 }

@@ -612,18 +612,18 @@ final class UndoTest {
         other.commit(new CreateTopic(NOW, "orders", 1, THREE_DAYS));
         setRetention(Duration.ofHours(1), 0);
         ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.groupTable)
-                .readPage("", false)
+                .readPage("", 15)
                 .settingsCommands()
                 .get(0)
                 .encode();
         SettingsSynchronizer theirs = new SettingsSynchronizer(other.topics, other.groupTable);
 
-        other.commit(theirs.toLocalCommand(copy, NOW + 300 * MINUTE).orElseThrow());
+        other.commit(theirs.toLocalCommand(copy, 15, NOW + 300 * MINUTE).orElseThrow());
 
         TopicView copied = other.topics.topic("orders").orElseThrow();
         assertThat(copied.retentionAt(NOW + 359 * MINUTE)).isEqualTo(THREE_DAYS);
         assertThat(copied.retentionAt(NOW + 360 * MINUTE)).hasHours(1);
-        assertThat(theirs.toLocalCommand(copy, NOW + 301 * MINUTE)).isEmpty();
+        assertThat(theirs.toLocalCommand(copy, 15, NOW + 301 * MINUTE)).isEmpty();
     }
 
     @Test

@@ -115,6 +115,8 @@ public final class AdminResponses {
                 .setPermission(TopicProtoConverter.toProto(topic.permission()))
                 .setChangedMillis(topic.changedMillis())
                 .setReserveBytes(topic.reserveBytes())
+                .setTtlMillis(topic.defaultTtlMillis())
+                .setDedupWindowMillis(topic.dedupWindow().toMillis())
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
                 .build();

@@ -149,6 +149,9 @@ final class ChangeSimulation {
                         .setName(request.getName())
                         .setQueueCount(request.getLike().getQueueCount())
                         .setReserveBytes(request.getLike().getReserveBytes())
+                        .setTypeValue(request.getLike().getTypeValue())
+                        .setTtlMillis(request.getLike().getTtlMillis())
+                        .setDedupWindowMillis(request.getLike().getDedupWindowMillis())
                         .build(),
                 request.getReadersList().stream()
                         .map(TopicReader::getGroup)
@@ -172,6 +175,9 @@ final class ChangeSimulation {
                 .orElse(FullLogPolicy.DELETE_OLDEST);
         var refuse = new RefuseBacklogAdmission(dependencies, caller, this::backlogs);
         Optional<String> problem = TopicHandler.findLimitViolation(request, current)
+                .or(() -> TopicDeliveryChange.of(
+                                request.toBuilder().setQueueCount(queueCount).build(), current)
+                        .problem(dependencies.state().features()))
                 .or(() -> bytes == currentBytes ? Optional.empty() : validateReserveBytes(name, currentBytes, bytes))
                 .or(() -> current.flatMap(topic -> refuse.checkTopicChange(topic, whenFull, bytes)))
                 .or(() -> Optional.of(TopicHandler.TOO_MANY_QUEUES.getMessage())

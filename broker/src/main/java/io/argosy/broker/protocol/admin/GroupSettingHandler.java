@@ -11,6 +11,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.IfExpired;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -27,7 +28,12 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                 || (request.hasKeepFiltersMillis() && call.rejectIfDisabled(Feature.RETAINED_FILTERS))
                 || (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
                         && call.rejectIfDisabled(Feature.CONSUMER_BACKOFF))
-                || (request.getAckTimeoutMillis() != 0 && call.rejectIfDisabled(Feature.ACK_TIMEOUT))) {
+                || (request.getAckTimeoutMillis() != 0 && call.rejectIfDisabled(Feature.ACK_TIMEOUT))
+                || (request.hasPriorityFactor()
+                        && request.getPriorityFactor() != ConsumerGroupSettings.PRIORITY_FACTOR_STRICT
+                        && call.rejectIfDisabled(Feature.PRIORITY_TOPICS))
+                || (request.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD
+                        && call.rejectIfDisabled(Feature.MESSAGE_EXPIRY))) {
             return;
         }
         String name = request.getName();
@@ -103,6 +109,13 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
         if (request.getIfAllFail() == IfAllFail.UNRECOGNIZED) {
             return Optional.of("invalid action for when all messages fail: use 'wait' or 'continue'");
         }
+        if (request.getPriorityFactor() < 0
+                || request.getPriorityFactor() > ConsumerGroupSettings.PRIORITY_FACTOR_STRICT) {
+            return Optional.of("the priority factor must be from 0 to 100, not " + request.getPriorityFactor());
+        }
+        if (request.getIfExpired() == IfExpired.UNRECOGNIZED) {
+            return Optional.of("invalid action for expired messages: use 'dead-letter' or 'discard'");
+        }
         long ackTimeoutMillis = request.getAckTimeoutMillis();
         if (ackTimeoutMillis != 0
                 && (ackTimeoutMillis < ConsumerGroupSettings.ACK_TIMEOUT_MIN.toMillis()
@@ -117,6 +130,11 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     }
 
     private ConsumerGroupSettings toSettings(ConfigureGroupRequest request) {
+        // At a lower feature level, the request can only contain the defaults, which must not be written.
+        boolean setsFactor =
+                request.hasPriorityFactor() && dependencies.state().features().isOn(Feature.PRIORITY_TOPICS);
+        boolean setsExpiry = request.getIfExpired() != IfExpired.IF_EXPIRED_UNSPECIFIED
+                && dependencies.state().features().isOn(Feature.MESSAGE_EXPIRY);
         return new ConsumerGroupSettings(
                         request.hasAttempts() ? Optional.of(request.getAttempts()) : Optional.empty(),
                         request.hasDelays()
@@ -132,7 +150,12 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                                 ? Optional.of(Duration.ofMillis(request.getKeepFiltersMillis()))
                                 : Optional.empty())
                 .withAllFailPolicy(policyWhenAllMessagesFail(request))
-                .ackTimeout(ackTimeout(request));
+                .ackTimeout(ackTimeout(request))
+                .withPriorityFactor(setsFactor ? Optional.of(request.getPriorityFactor()) : Optional.empty())
+                .withDiscardExpired(
+                        setsExpiry
+                                ? Optional.of(request.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD)
+                                : Optional.empty());
     }
 
     /**
@@ -166,6 +189,10 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
         return waits ? IfAllFail.IF_ALL_FAIL_WAIT : IfAllFail.IF_ALL_FAIL_GO_ON;
     }
 
+    private static IfExpired ifExpired(ConsumerGroupSettings settings) {
+        return settings.discardsExpired() ? IfExpired.IF_EXPIRED_DISCARD : IfExpired.IF_EXPIRED_DEAD_LETTER;
+    }
+
     private Optional<Long> pausedUntil(ConfigureGroupRequest request) {
         long longest = Duration.ofDays(3660).toMillis();
         if (request.hasPauseMillis()) {
@@ -194,6 +221,8 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                                 ? toProto(own.waitsIfAllMessagesFail())
                                 : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
                 .setAckTimeoutMillis(own.ackTimeout().orElse(Duration.ZERO).toMillis())
+                .setPriorityFactor(own.effectivePriorityFactor())
+                .setIfExpired(ifExpired(own))
                 .setChangedMillis(own.changedMillis());
         own.start().ifPresent(start -> request.setStartsAtEnd(start == StartPosition.LATEST));
         return request.build();
@@ -210,6 +239,8 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                         state.consumerGroups().ackTimeout(name, true).toMillis())
                 .setIfAllFail(
                         toProto(own.waitsIfAllMessagesFail() && state.features().isOn(Feature.CONSUMER_BACKOFF)))
+                .setPriorityFactor(own.effectivePriorityFactor())
+                .setIfExpired(ifExpired(own))
                 .setStartsAtEnd(own.startsAtTheEnd());
         info.setKeepFiltersMillis(own.filterRetention()
                 .orElse(ConsumerGroupSettings.FILTER_RETENTION_DEFAULT)

@@ -27,14 +27,15 @@ final class SettingsSyncHandler {
     void listSettings(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
         SettingsSynchronizer settings = new SettingsSynchronizer(
                 dependencies.topics(), dependencies.state().consumerGroups());
-        boolean withReserves =
-                request.getWithReserves() && dependencies.state().features().isOn(Feature.RESERVES);
-        // The revision also changes when reserves begin to be included, so that the caller fetches them.
+        int callerLevel = Math.max(request.getFeatureLevel(), request.getWithReserves() ? Feature.RESERVES.level() : 0);
+        int sharedLevel = Math.min(callerLevel, dependencies.state().features().current());
+        // The revision also changes when more settings are included, so that the caller fetches them.
         ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setRevision(randomRevisionBase + 2 * settings.revision() + (withReserves ? 1 : 0));
+                .setRevision(randomRevisionBase + (Feature.LEVEL_SUPPORTED + 1) * settings.revision() + sharedLevel)
+                .setFeatureLevel(sharedLevel);
         if (request.getKnownRevision() != response.getRevision()) {
-            SettingsSynchronizer.Page page = settings.readPage(request.getAfter(), withReserves);
+            SettingsSynchronizer.Page page = settings.readPage(request.getAfter(), sharedLevel);
             page.settingsCommands().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
             response.setNext(page.nextCursor());
         }

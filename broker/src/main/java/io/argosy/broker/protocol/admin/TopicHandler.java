@@ -11,6 +11,7 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
@@ -106,16 +107,29 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         Optional<String> problem =
                 ResourceNames.topicNameError(request.getName()).or(() -> TopicLimits.validate(queueCount, retention));
+        MessagePolicy policy =
+                TopicProtoConverter.toMessagePolicy(request.getTtlMillis(), request.getDedupWindowMillis());
         if (call.rejectIfInvalid(problem)
+                || new TopicDeliveryChange(request.getName(), type, queueCount, policy).rejects(call)
                 || (isNewTopic(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), queueCount))) {
             return;
         }
-        boolean chosen =
-                request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST || reserve.isPresent();
+        boolean chosen = request.getRetentionMillis() != 0
+                || whenFull != FullLogPolicy.DELETE_OLDEST
+                || reserve.isPresent()
+                || !policy.equals(MessagePolicy.NONE);
         long changedMillis =
                 chosen ? call.settingsChangeMillis(SettingsTimestamp.INITIAL_CHANGE_MILLIS, clock.millis()) : 0;
         var command = new CreateTopic(
-                clock.millis(), request.getName(), queueCount, retention, whenFull, type, changedMillis, reserve);
+                clock.millis(),
+                request.getName(),
+                queueCount,
+                retention,
+                whenFull,
+                type,
+                changedMillis,
+                reserve,
+                policy);
         call.propose(command, TopicCommandOutcome.class, this::toCreateTopicResponse);
     }
 
@@ -140,7 +154,10 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         Optional<String> problem = ResourceNames.topicNameError(request.getName())
                 .or(() -> TopicLimits.validate(like.getQueueCount(), retention))
                 .or(() -> validateTopicExtension(request));
+        TopicType type = TopicProtoConverter.toTopicType(like.getType()).orElse(TopicType.NORMAL);
+        MessagePolicy policy = TopicProtoConverter.toMessagePolicy(like.getTtlMillis(), like.getDedupWindowMillis());
         if (call.rejectIfInvalid(problem)
+                || new TopicDeliveryChange(request.getName(), type, like.getQueueCount(), policy).rejects(call)
                 || (isNewTopic(request.getName())
                         && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {
             return;
@@ -149,7 +166,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 TopicProtoConverter.toFullLogPolicy(like.getWhenFull())
                         .or(() -> Optional.of(FullLogPolicy.DELETE_OLDEST)),
                 Optional.of(retention),
-                Optional.empty(),
+                Optional.of(type).filter(value -> value != TopicType.NORMAL),
                 TopicProtoConverter.toTopicPermission(like.getPermission())
                         .or(() -> Optional.of(TopicPermission.READ_WRITE)),
                 OptionalInt.of(like.getQueueCount()),
@@ -159,7 +176,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 .map(TopicProtoConverter::toSubscriber)
                 .toList();
         call.propose(
-                new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings.withReserve(reserve), readers),
+                new ExtendTopicToBrokerGroup(
+                        clock.millis(),
+                        request.getName(),
+                        settings.withReserve(reserve).withMessagePolicy(policy),
+                        readers),
                 TopicCommandOutcome.class,
                 this::toCreateTopicResponse);
     }
@@ -247,6 +268,14 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         if (call.rejectIfDisabled(Feature.SETTINGS)) {
             return;
         }
+        Optional<TopicView> current = dependencies.topics().topic(request.getName());
+        if (TopicDeliveryChange.of(request, current).rejects(call)) {
+            return;
+        }
+        // At a lower feature level, the request can only contain the defaults, which must not be written.
+        MessagePolicy policy = dependencies.state().features().isOn(Feature.MESSAGE_EXPIRY)
+                ? TopicProtoConverter.toMessagePolicy(request)
+                : MessagePolicy.NONE;
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
         TopicSettings settings = new TopicSettings(
@@ -256,12 +285,12 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                         TopicProtoConverter.toTopicPermission(request.getPermission()),
                         request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
                         OptionalInt.empty())
-                .withReserve(reserve);
+                .withReserve(reserve)
+                .withMessagePolicy(policy);
         if (!settings.hasOnlyFeatureLevel2Attributes() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }
-        Optional<String> problem =
-                findLimitViolation(request, dependencies.topics().topic(request.getName()));
+        Optional<String> problem = findLimitViolation(request, current);
         if (call.rejectIfInvalid(problem) || call.rejectIfOverQueueQuota(request.getName(), request.getQueueCount())) {
             return;
         }

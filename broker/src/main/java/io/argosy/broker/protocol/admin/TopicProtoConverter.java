@@ -2,10 +2,13 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicReader;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Converts topic settings to and from their admin protocol types. An unspecified protocol value converts to empty. */
@@ -38,6 +41,7 @@ final class TopicProtoConverter {
         return switch (asked) {
             case TOPIC_TYPE_NORMAL -> Optional.of(TopicType.NORMAL);
             case TOPIC_TYPE_FIFO -> Optional.of(TopicType.FIFO);
+            case TOPIC_TYPE_PRIORITY -> Optional.of(TopicType.PRIORITY);
             case TOPIC_TYPE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };
     }
@@ -46,6 +50,7 @@ final class TopicProtoConverter {
         return switch (type) {
             case NORMAL -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_NORMAL;
             case FIFO -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_FIFO;
+            case PRIORITY -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_PRIORITY;
         };
     }
 
@@ -81,5 +86,20 @@ final class TopicProtoConverter {
             case WRITE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_WRITE;
             case NONE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_NONE;
         };
+    }
+
+    /** Returns the policy of a new topic. */
+    static MessagePolicy toMessagePolicy(long ttlMillis, long dedupWindowMillis) {
+        return new MessagePolicy(
+                        Optional.of(Duration.ofMillis(ttlMillis)), Optional.of(Duration.ofMillis(dedupWindowMillis)))
+                .withoutDefaults();
+    }
+
+    static MessagePolicy toMessagePolicy(AlterTopicRequest change) {
+        return new MessagePolicy(
+                change.hasTtlMillis() ? Optional.of(Duration.ofMillis(change.getTtlMillis())) : Optional.empty(),
+                change.hasDedupWindowMillis()
+                        ? Optional.of(Duration.ofMillis(change.getDedupWindowMillis()))
+                        : Optional.empty());
     }
 }

@@ -68,11 +68,17 @@ public record BrokerRoutes(
                 .map(view -> List.of(new TopicQueues(
                         allBrokerGroups().get(0),
                         view.queueCount(),
-                        view.isFifo()
-                                ? List.of(MessageType.FIFO)
-                                : List.of(MessageType.NORMAL, MessageType.DELAY, MessageType.TRANSACTION),
+                        acceptedTypes(view),
                         TopicQueues.permission(
                                 view.permission().mayRead(), view.permission().mayWrite()))))
                 .orElse(List.of());
+    }
+
+    static List<MessageType> acceptedTypes(TopicView topic) {
+        return switch (topic.type()) {
+            case NORMAL -> List.of(MessageType.NORMAL, MessageType.DELAY, MessageType.TRANSACTION);
+            case FIFO -> List.of(MessageType.FIFO);
+            case PRIORITY -> List.of(MessageType.PRIORITY);
+        };
     }
 }

@@ -3,6 +3,8 @@ package io.argosy.broker.protocol.registration;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
@@ -31,7 +33,7 @@ public final class TopicAndGroupSettingsSync {
 
     private final SettingsSynchronizer synchronizer;
     private final BooleanSupplier enabled;
-    private final BooleanSupplier topicReservesEnabled;
+    private final FeatureLevel features;
     private final CommandProposer proposer;
     private final BrokerGroupConnections connections;
     private final InstantSource clock;
@@ -47,18 +49,17 @@ public final class TopicAndGroupSettingsSync {
      *
      * @param enabled whether this replica may propose copied settings: it is the leader, and the feature level allows
      *     them
-     * @param topicReservesEnabled whether the feature level allows topics to have reserves
      */
     public TopicAndGroupSettingsSync(
             SettingsSynchronizer synchronizer,
             BooleanSupplier enabled,
-            BooleanSupplier topicReservesEnabled,
+            FeatureLevel features,
             CommandProposer proposer,
             BrokerGroupConnections connections,
             InstantSource clock) {
         this.synchronizer = synchronizer;
         this.enabled = enabled;
-        this.topicReservesEnabled = topicReservesEnabled;
+        this.features = features;
         this.proposer = proposer;
         this.connections = connections;
         this.clock = clock;
@@ -126,7 +127,8 @@ public final class TopicAndGroupSettingsSync {
             ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
                     .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
                     .setAfter(before.pageToken)
-                    .setWithReserves(topicReservesEnabled.getAsBoolean())
+                    .setWithReserves(features.isOn(Feature.RESERVES))
+                    .setFeatureLevel(features.current())
                     .build();
             var unused = connections
                     .send(address, AdminGrpc.getListChangedSettingsMethod(), request)
@@ -153,7 +155,7 @@ public final class TopicAndGroupSettingsSync {
             List<Command> news = new ArrayList<>();
             for (ByteString copy : page.getCopiesList()) {
                 synchronizer
-                        .toLocalCommand(copy.asReadOnlyByteBuffer(), clock.millis())
+                        .toLocalCommand(copy.asReadOnlyByteBuffer(), page.getFeatureLevel(), clock.millis())
                         .ifPresent(news::add);
             }
             if (news.isEmpty() || !enabled.getAsBoolean()) {

@@ -1,20 +1,15 @@
 package io.argosy.broker.protocol.registration;
 
-import static io.argosy.proto.v2.MessageType.DELAY_VALUE;
-import static io.argosy.proto.v2.MessageType.FIFO_VALUE;
-import static io.argosy.proto.v2.MessageType.NORMAL_VALUE;
-import static io.argosy.proto.v2.MessageType.TRANSACTION_VALUE;
-
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicCatalog.Change;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.Delta;
 import io.argosy.proto.v1.GroupFence;
 import io.argosy.proto.v1.TopicRoute;
+import io.argosy.proto.v2.MessageType;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -78,8 +73,9 @@ final class TopicChangeHistory {
                 .setName(topic.name())
                 .setTopicId(topic.topicId())
                 .setQueueCount(topic.queueCount())
-                .addAllAcceptMessageTypes(
-                        topic.isFifo() ? List.of(FIFO_VALUE) : List.of(NORMAL_VALUE, DELAY_VALUE, TRANSACTION_VALUE))
+                .addAllAcceptMessageTypes(BrokerRoutes.acceptedTypes(topic).stream()
+                        .map(MessageType::getNumber)
+                        .toList())
                 .setReadOnly(!topic.permission().mayWrite())
                 .setWriteOnly(!topic.permission().mayRead())
                 .build();

@@ -22,9 +22,11 @@ import java.util.Optional;
  *  7  modification time (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  behavior when all messages fail (1): 1 back off, 2 continue; from feature level 9 on
  * 10  acknowledgement timeout, milliseconds (8); from feature level 11 on
+ * 11  priority factor (1), 0 to 100; from feature level 18 on
+ * 12  action for expired messages (1): 0 dead-letter, 1 discard; from feature level 18 on
  * </pre>
  * Ids 1 and 9 occur only in rows. In a command, the value 0 or an empty list of delays resets the setting to its
- * default.
+ * default, except for the priority factor, whose default is 100.
  */
 public record ConsumerGroupSettings(
         Optional<Integer> deliveryAttempts,
@@ -34,6 +36,8 @@ public record ConsumerGroupSettings(
         Optional<Duration> filterRetention,
         Optional<AllFailPolicy> allFailPolicy,
         Optional<Duration> ackTimeout,
+        Optional<Integer> priorityFactor,
+        Optional<Boolean> discardExpired,
         long changedMillis) {
 
     public static final ConsumerGroupSettings NONE =
@@ -50,6 +54,9 @@ public record ConsumerGroupSettings(
 
     /** The highest allowed setting for the time that a consumer has to acknowledge a delivered message. */
     public static final Duration ACK_TIMEOUT_MAX = Duration.ofHours(3);
+
+    /** The default and highest priority factor: every receive takes the most urgent messages. */
+    public static final int PRIORITY_FACTOR_STRICT = 100;
 
     public static final int ATTEMPTS_MAX = 1000;
 
@@ -73,6 +80,18 @@ public record ConsumerGroupSettings(
     private static final byte CHANGE_TIME_TAG = 7;
     private static final byte ALL_FAIL_POLICY_TAG = 8;
     private static final byte ACK_TIMEOUT_TAG = 10;
+    private static final byte PRIORITY_FACTOR_TAG = 11;
+    private static final byte DISCARD_EXPIRED_TAG = 12;
+
+    /** Returns the percentage of receives from a priority topic that are served in strict order of levels. */
+    public int effectivePriorityFactor() {
+        return priorityFactor.orElse(PRIORITY_FACTOR_STRICT);
+    }
+
+    /** Returns whether a message whose time to live has ended is discarded instead of dead-lettered. */
+    public boolean discardsExpired() {
+        return discardExpired.orElse(false);
+    }
 
     /** Returns the maximum number of delivery attempts: the configured value, or the default. */
     public int effectiveDeliveryAttempts() {
@@ -158,24 +177,89 @@ public record ConsumerGroupSettings(
             Optional<StartPosition> start,
             Optional<Pause> pause,
             Optional<Duration> keepFilters) {
-        this(attempts, delays, start, pause, keepFilters, Optional.empty(), Optional.empty(), 0);
+        this(
+                attempts,
+                delays,
+                start,
+                pause,
+                keepFilters,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                0);
     }
 
     /** Returns these settings with another retention time for the filters of offline consumers. */
     public ConsumerGroupSettings withFilterRetention(Optional<Duration> time) {
         return new ConsumerGroupSettings(
-                deliveryAttempts, retryDelays, start, pause, time, allFailPolicy, ackTimeout, changedMillis);
+                deliveryAttempts,
+                retryDelays,
+                start,
+                pause,
+                time,
+                allFailPolicy,
+                ackTimeout,
+                priorityFactor,
+                discardExpired,
+                changedMillis);
     }
 
     /** Returns a copy of these settings with another policy for when the consumers fail on every message. */
     public ConsumerGroupSettings withAllFailPolicy(Optional<AllFailPolicy> what) {
         return new ConsumerGroupSettings(
-                deliveryAttempts, retryDelays, start, pause, filterRetention, what, ackTimeout, changedMillis);
+                deliveryAttempts,
+                retryDelays,
+                start,
+                pause,
+                filterRetention,
+                what,
+                ackTimeout,
+                priorityFactor,
+                discardExpired,
+                changedMillis);
     }
 
     public ConsumerGroupSettings ackTimeout(Optional<Duration> timeout) {
         return new ConsumerGroupSettings(
-                deliveryAttempts, retryDelays, start, pause, filterRetention, allFailPolicy, timeout, changedMillis);
+                deliveryAttempts,
+                retryDelays,
+                start,
+                pause,
+                filterRetention,
+                allFailPolicy,
+                timeout,
+                priorityFactor,
+                discardExpired,
+                changedMillis);
+    }
+
+    public ConsumerGroupSettings withPriorityFactor(Optional<Integer> factor) {
+        return new ConsumerGroupSettings(
+                deliveryAttempts,
+                retryDelays,
+                start,
+                pause,
+                filterRetention,
+                allFailPolicy,
+                ackTimeout,
+                factor,
+                discardExpired,
+                changedMillis);
+    }
+
+    public ConsumerGroupSettings withDiscardExpired(Optional<Boolean> discard) {
+        return new ConsumerGroupSettings(
+                deliveryAttempts,
+                retryDelays,
+                start,
+                pause,
+                filterRetention,
+                allFailPolicy,
+                ackTimeout,
+                priorityFactor,
+                discard,
+                changedMillis);
     }
 
     /** Returns whether the consumer group skips the messages that were stored before it subscribed. */
@@ -186,7 +270,16 @@ public record ConsumerGroupSettings(
     /** Returns these settings with another modification time. */
     public ConsumerGroupSettings withChangeTime(long millis) {
         return new ConsumerGroupSettings(
-                deliveryAttempts, retryDelays, start, pause, filterRetention, allFailPolicy, ackTimeout, millis);
+                deliveryAttempts,
+                retryDelays,
+                start,
+                pause,
+                filterRetention,
+                allFailPolicy,
+                ackTimeout,
+                priorityFactor,
+                discardExpired,
+                millis);
     }
 
     /**
@@ -210,6 +303,8 @@ public record ConsumerGroupSettings(
                 || filterRetention.isPresent()
                 || allFailPolicy.isPresent()
                 || ackTimeout.isPresent()
+                || priorityFactor.isPresent()
+                || discardExpired.isPresent()
                 || pause.filter(until -> until.untilMillis > nowMillis).isPresent();
     }
 
@@ -223,6 +318,8 @@ public record ConsumerGroupSettings(
                 other.filterRetention.or(() -> filterRetention).filter(time -> !time.isZero()),
                 other.allFailPolicy.or(() -> allFailPolicy).filter(what -> what != AllFailPolicy.DEFAULT),
                 other.ackTimeout.or(() -> ackTimeout).filter(time -> !time.isZero()),
+                other.priorityFactor.or(() -> priorityFactor).filter(factor -> factor != PRIORITY_FACTOR_STRICT),
+                other.discardExpired.or(() -> discardExpired).filter(discard -> discard),
                 changedMillis);
     }
 
@@ -235,6 +332,8 @@ public record ConsumerGroupSettings(
                 + (filterRetention.isPresent() ? 1 : 0)
                 + (allFailPolicy.isPresent() ? 1 : 0)
                 + (ackTimeout.isPresent() ? 1 : 0)
+                + (priorityFactor.isPresent() ? 1 : 0)
+                + (discardExpired.isPresent() ? 1 : 0)
                 + (changedMillis != 0 ? 1 : 0);
     }
 
@@ -242,8 +341,7 @@ public record ConsumerGroupSettings(
     public byte[] encode() {
         byte[] reason = pause.map(Pause::reason).orElse("").getBytes(StandardCharsets.UTF_8);
         int delayBytes = 8 * retryDelays.map(List::size).orElse(0);
-        ByteBuffer bytes =
-                ByteBuffer.allocate(attributeCount() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
+        ByteBuffer bytes = ByteBuffer.allocate(attributeCount() * (3 + Long.BYTES) + delayBytes + reason.length);
         deliveryAttempts.ifPresent(
                 number -> bytes.put(ATTEMPTS_TAG).putShort((short) 4).putInt(number));
         retryDelays.ifPresent(list -> {
@@ -265,6 +363,10 @@ public record ConsumerGroupSettings(
                 what -> bytes.put(ALL_FAIL_POLICY_TAG).putShort((short) 1).put(what.code));
         ackTimeout.ifPresent(
                 time -> bytes.put(ACK_TIMEOUT_TAG).putShort((short) 8).putLong(time.toMillis()));
+        priorityFactor.ifPresent(
+                factor -> bytes.put(PRIORITY_FACTOR_TAG).putShort((short) 1).put(factor.byteValue()));
+        discardExpired.ifPresent(
+                discard -> bytes.put(DISCARD_EXPIRED_TAG).putShort((short) 1).put((byte) (discard ? 1 : 0)));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -298,6 +400,10 @@ public record ConsumerGroupSettings(
             return withAllFailPolicy(Optional.of(AllFailPolicy.ofCode(source.get())));
         } else if (id == ACK_TIMEOUT_TAG && length == 8) {
             return ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
+        } else if (id == PRIORITY_FACTOR_TAG && length == 1) {
+            return withPriorityFactor(Optional.of((int) source.get()));
+        } else if (id == DISCARD_EXPIRED_TAG && length == 1) {
+            return withDiscardExpired(Optional.of(source.get() != 0));
         }
         throw new IllegalArgumentException("unknown setting " + id + " of a consumer group, " + length + " bytes");
     }
@@ -308,6 +414,15 @@ public record ConsumerGroupSettings(
             Optional<StartPosition> start,
             Optional<Pause> pause) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, filterRetention, allFailPolicy, ackTimeout, changedMillis);
+                attempts,
+                delays,
+                start,
+                pause,
+                filterRetention,
+                allFailPolicy,
+                ackTimeout,
+                priorityFactor,
+                discardExpired,
+                changedMillis);
     }
 }

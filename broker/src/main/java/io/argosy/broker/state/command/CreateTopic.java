@@ -21,7 +21,8 @@ public record CreateTopic(
         FullLogPolicy whenFull,
         TopicType type,
         long changedMillis,
-        Optional<TopicReserve> reserve)
+        Optional<TopicReserve> reserve,
+        MessagePolicy messagePolicy)
         implements Command {
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
@@ -48,7 +49,7 @@ public record CreateTopic(
         this(timestampMillis, name, queueCount, retention, whenFull, type, 0);
     }
 
-    /** Creates the command for a topic without a reserve. */
+    /** Creates the command for a topic without a reserve or a message policy. */
     public CreateTopic(
             long timestampMillis,
             String name,
@@ -57,7 +58,16 @@ public record CreateTopic(
             FullLogPolicy whenFull,
             TopicType type,
             long changedMillis) {
-        this(timestampMillis, name, queueCount, retention, whenFull, type, changedMillis, Optional.empty());
+        this(
+                timestampMillis,
+                name,
+                queueCount,
+                retention,
+                whenFull,
+                type,
+                changedMillis,
+                Optional.empty(),
+                MessagePolicy.NONE);
     }
 
     public CreateTopic {
@@ -81,7 +91,8 @@ public record CreateTopic(
         boolean plain = whenFull == FullLogPolicy.DELETE_OLDEST
                 && type == TopicType.NORMAL
                 && changedMillis == 0
-                && reserve.isEmpty();
+                && reserve.isEmpty()
+                && messagePolicy.equals(MessagePolicy.NONE);
         byte[] settings = plain ? new byte[0] : settings().encode();
         ByteBuffer payload = CommandCodec.allocate(
                 this, plain ? VERSION : VERSION_WITH_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
@@ -98,7 +109,8 @@ public record CreateTopic(
                         OptionalInt.empty(),
                         OptionalInt.empty(),
                         changedMillis)
-                .withReserve(reserve);
+                .withReserve(reserve)
+                .withMessagePolicy(messagePolicy);
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of a known version */
@@ -121,7 +133,8 @@ public record CreateTopic(
                             said.whenFull().orElse(FullLogPolicy.DELETE_OLDEST),
                             said.type().orElse(TopicType.NORMAL),
                             said.changedMillis(),
-                            said.reserve());
+                            said.reserve(),
+                            said.messagePolicy());
                 });
     }
 }

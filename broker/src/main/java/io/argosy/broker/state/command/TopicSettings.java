@@ -18,11 +18,13 @@ import java.util.OptionalInt;
  *  4  permission (1), {@link TopicPermission}
  *  5  queue count (4)
  *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
- *  7  modification time of 1, 2, 4 or 10 (8), {@link SettingsTimestamp}; from feature level 9 on
+ *  7  modification time of 1, 2, 4 or 10 to 12 (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
  *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
  * 10  reserve (8) and its limits for the pool (8) and the namespace (8), {@link TopicReserve}; from feature level 16 on
+ * 11  default time to live in milliseconds (8), {@link MessagePolicy}; from feature level 18 on
+ * 12  deduplication window in milliseconds (8); from feature level 18 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
@@ -36,7 +38,8 @@ public record TopicSettings(
         long changedMillis,
         long restorableUntilMillis,
         RetentionGracePeriod retentionGracePeriod,
-        Optional<TopicReserve> reserve) {
+        Optional<TopicReserve> reserve,
+        MessagePolicy messagePolicy) {
 
     private static final byte FULL_LOG_POLICY_TAG = 1;
     private static final byte RETENTION_TAG = 2;
@@ -48,11 +51,13 @@ public record TopicSettings(
     private static final byte DELETED_TAG = 8;
     private static final byte RETENTION_GRACE_PERIOD_TAG = 9;
     private static final byte RESERVE_TAG = 10;
-    private static final int ENCODED_BYTES_MAX = 128;
+    private static final byte TTL_TAG = 11;
+    private static final byte DEDUP_WINDOW_TAG = 12;
+    private static final int ENCODED_BYTES_MAX = 160;
 
     /**
-     * Orders settings by modification time. On a tie, the longer retention wins. The reserve is compared last, so that
-     * the order of settings without a reserve is the same as in versions that have no reserves.
+     * Orders settings by modification time. On a tie, the longer retention wins. The reserve and the message policy are
+     * compared last, so that the order of settings without them is the same as in older versions.
      */
     private static final Comparator<TopicSettings> BY_CHANGE_TIME = Comparator.comparingLong(
                     TopicSettings::changedMillis)
@@ -60,9 +65,11 @@ public record TopicSettings(
             .thenComparing(
                     settings -> settings.withRetentionGracePeriod(RetentionGracePeriod.NONE)
                             .withReserve(Optional.empty())
+                            .withMessagePolicy(MessagePolicy.NONE)
                             .encode(),
                     Arrays::compare)
-            .thenComparingLong(settings -> settings.reserveBytesOr(0));
+            .thenComparingLong(settings -> settings.reserveBytesOr(0))
+            .thenComparing(TopicSettings::messagePolicy, MessagePolicy.ORDER);
 
     /** Creates settings without a grace period, so that even a shortened retention applies immediately. */
     public TopicSettings(
@@ -83,7 +90,8 @@ public record TopicSettings(
                 changedMillis,
                 0,
                 RetentionGracePeriod.NONE,
-                Optional.empty());
+                Optional.empty(),
+                MessagePolicy.NONE);
     }
 
     /** Creates settings without a modification time. */
@@ -106,26 +114,34 @@ public record TopicSettings(
                 && changedMillis == 0
                 && restorableUntilMillis == 0
                 && reserve.isEmpty()
+                && messagePolicy.equals(MessagePolicy.NONE)
                 && retentionGracePeriod.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
-        return copyWith(millis, retentionGracePeriod, reserve);
+        return copyWith(millis, retentionGracePeriod, reserve, messagePolicy);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings withRetentionGracePeriod(RetentionGracePeriod old) {
-        return copyWith(changedMillis, old, reserve);
+        return copyWith(changedMillis, old, reserve, messagePolicy);
     }
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
-        return copyWith(changedMillis, retentionGracePeriod, other);
+        return copyWith(changedMillis, retentionGracePeriod, other, messagePolicy);
+    }
+
+    public TopicSettings withMessagePolicy(MessagePolicy policy) {
+        return copyWith(changedMillis, retentionGracePeriod, reserve, policy);
     }
 
     private TopicSettings copyWith(
-            long newChangedMillis, RetentionGracePeriod newGrace, Optional<TopicReserve> newReserve) {
+            long newChangedMillis,
+            RetentionGracePeriod newGrace,
+            Optional<TopicReserve> newReserve,
+            MessagePolicy newPolicy) {
         return new TopicSettings(
                 whenFull,
                 retention,
@@ -136,7 +152,8 @@ public record TopicSettings(
                 newChangedMillis,
                 restorableUntilMillis,
                 newGrace,
-                newReserve);
+                newReserve,
+                newPolicy);
     }
 
     /** Returns the size of the reserve, or the given size if these settings do not specify one. */
@@ -145,16 +162,21 @@ public record TopicSettings(
     }
 
     /**
-     * Returns whether these settings include the retention, the permission, the full-log policy or the reserve. Those
-     * four are synchronized between the broker groups that host the topic.
+     * Returns whether these settings include the retention, the permission, the full-log policy, the reserve or the
+     * message policy. Those are synchronized between the broker groups that host the topic.
      */
     public boolean hasClusterWideSettings() {
-        return whenFull.isPresent() || retention.isPresent() || permission.isPresent() || reserve.isPresent();
+        return whenFull.isPresent()
+                || retention.isPresent()
+                || permission.isPresent()
+                || reserve.isPresent()
+                || !messagePolicy.equals(MessagePolicy.NONE);
     }
 
     /**
      * Returns whether these settings win over the given ones when broker groups synchronize a topic's settings. Both
-     * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve.
+     * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve
+     * and message policy.
      */
     public boolean isNewerThan(TopicSettings other) {
         return BY_CHANGE_TIME.compare(this, other) > 0;
@@ -184,6 +206,10 @@ public record TopicSettings(
                 .putLong(value.bytes())
                 .putLong(value.poolLimitBytes())
                 .putLong(value.namespaceLimitBytes()));
+        messagePolicy.ttl().ifPresent(value -> addAttribute(bytes, TTL_TAG, 8).putLong(value.toMillis()));
+        messagePolicy
+                .dedupWindow()
+                .ifPresent(value -> addAttribute(bytes, DEDUP_WINDOW_TAG, 8).putLong(value.toMillis()));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -208,6 +234,8 @@ public record TopicSettings(
         long deletedUntilMillis = 0;
         RetentionGracePeriod old = RetentionGracePeriod.NONE;
         Optional<TopicReserve> reserve = Optional.empty();
+        Optional<Duration> ttl = Optional.empty();
+        Optional<Duration> dedupWindow = Optional.empty();
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
@@ -231,6 +259,10 @@ public record TopicSettings(
                 old = new RetentionGracePeriod(source.getLong(), Duration.ofMillis(source.getLong()));
             } else if (id == RESERVE_TAG && length == 24) {
                 reserve = Optional.of(new TopicReserve(source.getLong(), source.getLong(), source.getLong()));
+            } else if (id == TTL_TAG && length == 8) {
+                ttl = Optional.of(Duration.ofMillis(source.getLong()));
+            } else if (id == DEDUP_WINDOW_TAG && length == 8) {
+                dedupWindow = Optional.of(Duration.ofMillis(source.getLong()));
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }
@@ -245,6 +277,7 @@ public record TopicSettings(
                 changedMillis,
                 deletedUntilMillis,
                 old,
-                reserve);
+                reserve,
+                new MessagePolicy(ttl, dedupWindow));
     }
 }

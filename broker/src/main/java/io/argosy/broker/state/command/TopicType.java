@@ -8,7 +8,9 @@ public enum TopicType {
      * A topic for ordered messages. Each message has an ordering key (message group), and messages with the same key
      * are delivered in order.
      */
-    FIFO(1);
+    FIFO(1),
+    /** A topic whose queues are priority levels. The queue with the highest ID is the most urgent one. */
+    PRIORITY(2);
 
     private final byte code;
 

@@ -170,7 +170,15 @@ public enum Feature {
     PENDING_BY_TOPIC(17, "per-topic limits on delayed and transactional messages"),
 
     /** A user can have a quota on queues. */
-    QUEUE_QUOTAS(17, "quotas on queues");
+    QUEUE_QUOTAS(17, "quotas on queues"),
+    /** The topic type whose queues are priority levels, and the priority factor of consumer groups. */
+    PRIORITY_TOPICS(18, "priority topics"),
+    /** A message can have a time to live, a topic a default one, and a consumer group can discard expired messages. */
+    MESSAGE_EXPIRY(18, "message expiry"),
+    /** SQL filters can use {@code MATCHES}. An older leader would drop a stored filter that contains it. */
+    TAG_PATTERNS(18, "MATCHES in SQL filters"),
+    /** The message IDs that named producers choose are deduplicated for the topic's deduplication window. */
+    CHOSEN_MESSAGE_IDS(18, "deduplication of message IDs that the application chooses");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

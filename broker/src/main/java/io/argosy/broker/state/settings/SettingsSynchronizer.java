@@ -4,8 +4,10 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicTable;
 import java.nio.ByteBuffer;
@@ -45,24 +47,20 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      * group.
      *
      * @param after the cursor from the previous page; empty for the first page
-     * @param withReserves whether to include the reserves of topics. Both broker groups must have feature level 16: a
-     *     lower one can neither read a reserve nor know that a topic has none
+     * @param sharedLevel the lower feature level of the two broker groups. Settings of higher levels are omitted: one
+     *     of the groups could neither read them nor know that they are unset
      */
-    public Page readPage(String after, boolean withReserves) {
+    public Page readPage(String after, int sharedLevel) {
         Stream<Map.Entry<String, Command>> ofGroups = groups.groups().stream()
-                .map(name -> new ConfigureConsumerGroup(0, name, groups.settings(name), true))
+                .map(name -> new ConfigureConsumerGroup(
+                        0, name, withUnshared(groups.settings(name), ConsumerGroupSettings.NONE, sharedLevel), true))
                 .filter(copy -> !copy.settings().equals(ConsumerGroupSettings.NONE))
                 .map(copy -> Map.entry("group " + copy.name(), copy));
         Stream<Map.Entry<String, Command>> ofTopics = topics.topicsToSync().stream()
                 .map(topic -> Map.entry(
                         "topic " + topic.name(),
                         new ConfigureTopic(
-                                0,
-                                topic.name(),
-                                withReserves
-                                        ? topic.clusterWideSettings()
-                                        : topic.clusterWideSettings().withReserve(Optional.empty()),
-                                true)));
+                                0, topic.name(), withoutUnshared(topic.clusterWideSettings(), sharedLevel), true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
                 .limit(PAGE_SIZE)
@@ -72,14 +70,29 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 page.size() < PAGE_SIZE ? "" : page.get(PAGE_SIZE - 1).getKey());
     }
 
+    private static TopicSettings withoutUnshared(TopicSettings settings, int sharedLevel) {
+        return settings.withReserve(sharedLevel < Feature.RESERVES.level() ? Optional.empty() : settings.reserve())
+                .withMessagePolicy(
+                        sharedLevel < Feature.MESSAGE_EXPIRY.level() ? MessagePolicy.NONE : settings.messagePolicy());
+    }
+
+    /** Returns the settings, with the values of {@code source} for those that the two broker groups cannot share. */
+    private static ConsumerGroupSettings withUnshared(
+            ConsumerGroupSettings settings, ConsumerGroupSettings source, int sharedLevel) {
+        return sharedLevel < Feature.MESSAGE_EXPIRY.level()
+                ? settings.withPriorityFactor(source.priorityFactor()).withDiscardExpired(source.discardExpired())
+                : settings;
+    }
+
     /**
      * Converts settings that were received from another broker group into a command to propose in this one; empty if
      * they would change nothing.
      *
+     * @param sharedLevel the level with which the page was read; the local settings of higher levels stay unchanged
      * @throws IllegalArgumentException if the received command contains a setting that this broker version does not
      *     support
      */
-    public Optional<Command> toLocalCommand(ByteBuffer copy, long nowMillis) {
+    public Optional<Command> toLocalCommand(ByteBuffer copy, int sharedLevel, long nowMillis) {
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
             // A shortened retention takes effect only after a grace period. Start that period afresh in this broker
@@ -91,8 +104,9 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                     .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));
         }
         ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);
-        return groups.shouldSyncSettings(theirs.name(), theirs.settings(), nowMillis)
-                ? Optional.of(new ConfigureConsumerGroup(nowMillis, theirs.name(), theirs.settings(), true))
+        ConsumerGroupSettings settings = withUnshared(theirs.settings(), groups.settings(theirs.name()), sharedLevel);
+        return groups.shouldSyncSettings(theirs.name(), settings, nowMillis)
+                ? Optional.of(new ConfigureConsumerGroup(nowMillis, theirs.name(), settings, true))
                 : Optional.empty();
     }
 

@@ -1,10 +1,13 @@
 package io.argosy.broker.state.topic;
 
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.MessagePolicy;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The valid ranges of a new topic's queue count and retention, for both the configuration and the admin API. */
+/** The valid ranges of a topic's settings, for both the configuration and the admin API. */
 public final class TopicLimits {
 
     public static final int QUEUES_MIN = 1;
@@ -20,6 +23,16 @@ public final class TopicLimits {
     /** The most changes in one {@code CheckChanges} request. The check of a change can scan all topics. */
     public static final int DRY_RUN_CHANGES_MAX = 10_000;
 
+    /** As many levels as RabbitMQ allows. Each level adds a metric series for every consumer group. */
+    public static final int PRIORITY_LEVELS_MAX = 256;
+
+    public static final Duration TTL_MAX = Duration.ofDays(366);
+
+    /** The automatic retries of every producer are deduplicated for this long. */
+    public static final Duration DEDUP_WINDOW_MIN = Duration.ofMinutes(1);
+
+    public static final Duration DEDUP_WINDOW_MAX = Duration.ofDays(1);
+
     private TopicLimits() {}
 
     /** Validates a queue count and a retention, and returns an error message; empty if both are valid. */
@@ -32,5 +45,29 @@ public final class TopicLimits {
                     + (retention.toMillisPart() == 0 ? retention.toSeconds() + "s" : retention.toMillis() + "ms"));
         }
         return Optional.empty();
+    }
+
+    /** Validates the type and the non-default message policy of a topic, and returns an error message or empty. */
+    public static Optional<String> validate(String name, TopicType type, int queueCount, MessagePolicy policy) {
+        boolean priority = type == TopicType.PRIORITY;
+        if ((priority || policy.ttl().isPresent())
+                && (ResourceNames.isDlqTopic(name) || ResourceNames.isRetryTopic(name))) {
+            return Optional.of("a dead-letter or retry topic cannot have priority levels or a time to live; use its"
+                    + " retention to limit how long messages are kept");
+        }
+        if (priority && queueCount > PRIORITY_LEVELS_MAX) {
+            return Optional.of("each queue of a priority topic is a level, and at most " + PRIORITY_LEVELS_MAX
+                    + " levels are allowed, not " + queueCount);
+        }
+        if (isOutside(policy.ttl(), Duration.ofMillis(1), TTL_MAX)) {
+            return Optional.of("the time to live must be 1ms to 366d");
+        }
+        return isOutside(policy.dedupWindow(), DEDUP_WINDOW_MIN, DEDUP_WINDOW_MAX)
+                ? Optional.of("the deduplication window must be 1m to 24h")
+                : Optional.empty();
+    }
+
+    private static boolean isOutside(Optional<Duration> time, Duration min, Duration max) {
+        return time.isPresent() && (time.get().compareTo(min) < 0 || time.get().compareTo(max) > 0);
     }
 }

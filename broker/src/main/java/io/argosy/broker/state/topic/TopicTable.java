@@ -8,6 +8,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
@@ -391,7 +392,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                         command.changedMillis(),
                         RetentionGracePeriod.NONE,
                         0,
-                        command.reserve().map(TopicReserve::bytes).orElse(0L)),
+                        command.reserve().map(TopicReserve::bytes).orElse(0L),
+                        command.messagePolicy().withoutDefaults()),
                 command.reserve());
     }
 
@@ -403,13 +405,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.queueCount().orElseThrow(),
                 settings.retention().orElseThrow(),
                 settings.whenFull().orElseThrow(),
-                TopicType.NORMAL,
+                settings.type().orElse(TopicType.NORMAL),
                 settings.permission().orElseThrow(),
                 0,
                 settings.changedMillis(),
                 RetentionGracePeriod.NONE,
                 0,
-                settings.reserveBytesOr(0));
+                settings.reserveBytesOr(0),
+                settings.messagePolicy().withoutDefaults());
         TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
             extendListeners.forEach(listener ->
@@ -500,7 +503,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 changedMillis,
                 before.retentionGracePeriodAfter(settings, entryTimeMillis),
                 0,
-                settings.reserveBytesOr(before.reserveBytes()));
+                settings.reserveBytesOr(before.reserveBytes()),
+                before.messagePolicy().mergedWith(settings.messagePolicy()));
         if (more > 0) {
             totalQueueCount += more;
             // Let components such as the queue index prepare for the new queues before readers see them.
@@ -675,7 +679,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 topic.changedMillis(),
                 topic.restorableUntilMillis(),
                 topic.retentionGracePeriod(),
-                Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::withoutLimits));
+                Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::withoutLimits),
+                topic.messagePolicy());
     }
 
     private static TopicView decode(int topicId, byte[] value) {
@@ -700,6 +705,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.map(TopicSettings::changedMillis).orElse(0L),
                 settings.map(TopicSettings::retentionGracePeriod).orElse(RetentionGracePeriod.NONE),
                 settings.map(TopicSettings::restorableUntilMillis).orElse(0L),
-                settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L));
+                settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L),
+                settings.map(TopicSettings::messagePolicy).orElse(MessagePolicy.NONE));
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.topic;
 
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicReserve;
@@ -38,7 +39,18 @@ public record TopicView(
         long changedMillis,
         RetentionGracePeriod retentionGracePeriod,
         long restorableUntilMillis,
-        long reserveBytes) {
+        long reserveBytes,
+        MessagePolicy messagePolicy) {
+
+    /** Returns the time to live of a new message that has none of its own; 0 if such a message does not expire. */
+    public long defaultTtlMillis() {
+        return messagePolicy.ttl().orElse(Duration.ZERO).toMillis();
+    }
+
+    /** Returns how long a message ID that the application chose is deduplicated. */
+    public Duration dedupWindow() {
+        return messagePolicy.dedupWindow().orElse(MessagePolicy.DEDUP_WINDOW_DEFAULT);
+    }
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */
     public TopicSettings clusterWideSettings() {
@@ -50,7 +62,8 @@ public record TopicView(
                         OptionalInt.empty(),
                         OptionalInt.empty(),
                         changedMillis)
-                .withReserve(Optional.of(TopicReserve.withoutLimits(reserveBytes)));
+                .withReserve(Optional.of(TopicReserve.withoutLimits(reserveBytes)))
+                .withMessagePolicy(messagePolicy.asReplacement());
     }
 
     /** Returns whether sends are rejected once the topic's unread messages fill its reserve, or its share if it has none. */
@@ -104,7 +117,8 @@ public record TopicView(
                 changedMillis,
                 retentionGracePeriod,
                 restorableUntilMillis,
-                newReserveBytes);
+                newReserveBytes,
+                messagePolicy);
     }
 
     TopicView asSoftDeletedUntil(long millis) {
@@ -128,7 +142,8 @@ public record TopicView(
                 changed,
                 retentionGracePeriod,
                 deletedUntil,
-                reserveBytes);
+                reserveBytes,
+                messagePolicy);
     }
 
     public boolean hasQueue(int queueId) {
@@ -138,6 +153,16 @@ public record TopicView(
     /** Returns whether the topic delivers messages with the same ordering key in order. */
     public boolean isFifo() {
         return type == TopicType.FIFO;
+    }
+
+    /** Returns whether the topic's queues are priority levels. */
+    public boolean isPriority() {
+        return type == TopicType.PRIORITY;
+    }
+
+    /** Returns the queue of a priority topic that stores the messages of a priority, which must not be negative. */
+    public int queueOfPriority(int priority) {
+        return Math.min(priority, queueCount - 1);
     }
 
     /** Returns the id of the queue that stores all messages whose message group (ordering key) has the given hash. */

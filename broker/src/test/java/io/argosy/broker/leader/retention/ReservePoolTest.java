@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicType;
@@ -62,7 +63,8 @@ class ReservePoolTest {
                     0,
                     RetentionGracePeriod.NONE,
                     deleted ? 1 : 0,
-                    reserveBytes);
+                    reserveBytes,
+                    MessagePolicy.NONE);
             boolean any = unreadBytes > 0 || sizeIsLowerBound;
             return new TopicBacklog(
                     view,

@@ -19,6 +19,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
@@ -233,7 +234,8 @@ final class BrokerSimulation {
                                 0,
                                 Optional.of(plan.reserveBytes())
                                         .filter(bytes -> bytes > 0)
-                                        .map(TopicReserve::withoutLimits)),
+                                        .map(TopicReserve::withoutLimits),
+                                MessagePolicy.NONE),
                         index -> open[0]--);
             }
         }

@@ -15,6 +15,7 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.SettingsTimestamp;
@@ -49,7 +50,7 @@ class SettingsSynchronizerTest {
         final ReplicatedState state = ReplicatedState.of(store);
         final SettingsSynchronizer settings = new SettingsSynchronizer(state.topics(), state.consumerGroups());
         long logIndex;
-        boolean supportsReservedSpace = true;
+        int level = Feature.LEVEL_SUPPORTED;
 
         BrokerGroup() {
             apply(new CreateTopic(NOW, "t", 2, Duration.ofDays(3)));
@@ -78,15 +79,37 @@ class SettingsSynchronizerTest {
             apply(new ConfigureConsumerGroup(NOW, group, change.withChangeTime(changedMillis)));
         }
 
+        void setLevel18Settings(MessagePolicy policy, int factor, boolean discard, long changedMillis) {
+            TopicSettings change = retentionSettings(Optional.empty(), Optional.empty());
+            apply(new ConfigureTopic(NOW, "t", change.withMessagePolicy(policy).withChangeTime(changedMillis)));
+            apply(new ConfigureConsumerGroup(
+                    NOW,
+                    "g",
+                    ConsumerGroupSettings.NONE
+                            .withPriorityFactor(Optional.of(factor))
+                            .withDiscardExpired(Optional.of(discard))
+                            .withChangeTime(changedMillis)));
+        }
+
+        void assertStored(MessagePolicy policy, int factor, boolean discard) {
+            ReplicatedState restarted = ReplicatedState.of(store);
+            assertThat(restarted.topics().topic("t").map(TopicView::messagePolicy))
+                    .contains(policy);
+            assertThat(restarted.consumerGroups().settings("g").effectivePriorityFactor())
+                    .isEqualTo(factor);
+            assertThat(restarted.consumerGroups().settings("g").discardsExpired())
+                    .isEqualTo(discard);
+        }
+
         /** Returns how many entries that took. */
         long syncFrom(BrokerGroup source) {
             long before = logIndex;
             String after = "";
+            int sharedLevel = Math.min(level, source.level);
             do {
-                SettingsSynchronizer.Page page =
-                        source.settings.readPage(after, supportsReservedSpace && source.supportsReservedSpace);
+                SettingsSynchronizer.Page page = source.settings.readPage(after, sharedLevel);
                 page.settingsCommands()
-                        .forEach(copy -> settings.toLocalCommand(copy.encode(), NOW)
+                        .forEach(copy -> settings.toLocalCommand(copy.encode(), sharedLevel, NOW)
                                 .filter(settings::isSupported)
                                 .ifPresent(this::apply));
                 after = page.nextCursor();
@@ -116,7 +139,7 @@ class SettingsSynchronizerTest {
 
     @Test
     void reservedSpaceSettingSurvivesSyncWithAnOlderVersionBrokerGroup() {
-        otherGroup.supportsReservedSpace = false;
+        otherGroup.level = 15;
         firstGroup.setReservedBytes(500, 2000);
         syncBothWays();
         otherGroup.setRetention(100, 3000);
@@ -126,11 +149,35 @@ class SettingsSynchronizerTest {
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
         assertThat(otherGroup.topic().reserveBytes()).isZero();
 
-        otherGroup.supportsReservedSpace = true;
+        otherGroup.level = 16;
         syncBothWays();
 
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
         assertThat(otherGroup.topic().reserveBytes()).isEqualTo(500);
+    }
+
+    @Test
+    void settingsOfLevel18SurviveChangesInAnOlderBrokerGroupAndReachItAfterItsUpgrade() {
+        var policy = new MessagePolicy(Optional.of(Duration.ofSeconds(30)), Optional.of(Duration.ofMinutes(5)));
+        otherGroup.level = 17;
+        firstGroup.setLevel18Settings(policy, 0, true, 2000);
+        syncBothWays();
+        otherGroup.setRetention(100, 3000);
+        otherGroup.setMaxAttempts("g", 3, 3000);
+        syncBothWays();
+
+        assertThat(firstGroup.topic().retention()).hasHours(100);
+        assertThat(firstGroup.consumerGroupSettings().deliveryAttempts()).contains(3);
+        otherGroup.assertStored(MessagePolicy.NONE, 100, false);
+
+        otherGroup.level = 18;
+        syncBothWays();
+        firstGroup.assertStored(policy, 0, true);
+        otherGroup.assertStored(policy, 0, true);
+
+        otherGroup.setLevel18Settings(MessagePolicy.NONE.asReplacement(), 100, false, 4000);
+        syncBothWays();
+        firstGroup.assertStored(MessagePolicy.NONE, 100, false);
     }
 
     private void syncBothWays() {
@@ -245,7 +292,7 @@ class SettingsSynchronizerTest {
     void staleCopyHasNoEffect() {
         firstGroup.setRetention(9, 10);
         firstGroup.setMaxAttempts("g", 3, 10);
-        List<Command> late = firstGroup.settings.readPage("", false).settingsCommands();
+        List<Command> late = firstGroup.settings.readPage("", 15).settingsCommands();
         otherGroup.setRetention(1, 20);
         otherGroup.setMaxAttempts("g", 2, 20);
 

@@ -10,6 +10,7 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicType;
@@ -40,7 +41,15 @@ class TopicReservesTest {
 
     private Object createTopic(String name, TopicReserve reserve) {
         return apply(new CreateTopic(
-                NOW, name, 1, Duration.ofDays(1), DELETE_OLDEST, TopicType.NORMAL, 0, Optional.of(reserve)));
+                NOW,
+                name,
+                1,
+                Duration.ofDays(1),
+                DELETE_OLDEST,
+                TopicType.NORMAL,
+                0,
+                Optional.of(reserve),
+                MessagePolicy.NONE));
     }
 
     private Object alterTopic(String name, TopicReserve reserve) {

@@ -1,0 +1,52 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.state.command.MessagePolicy;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AlterTopicRequest;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Checks the type, the queue count and the message policy that a request would give a topic. */
+record TopicDeliveryChange(String name, TopicType type, int queueCount, MessagePolicy policy) {
+
+    static TopicDeliveryChange of(AlterTopicRequest request, Optional<TopicView> current) {
+        return new TopicDeliveryChange(
+                request.getName(),
+                TopicProtoConverter.toTopicType(request.getType())
+                        .or(() -> current.map(TopicView::type))
+                        .orElse(TopicType.NORMAL),
+                Math.max(
+                        request.getQueueCount(),
+                        current.map(TopicView::queueCount).orElse(0)),
+                TopicProtoConverter.toMessagePolicy(request).withoutDefaults());
+    }
+
+    /** Ends the call and returns true if the change is invalid, or needs a higher feature level. */
+    boolean rejects(AdminCall<?> call) {
+        return call.rejectIfInvalid(limitViolation()) || requiredFeatures().anyMatch(call::rejectIfDisabled);
+    }
+
+    /** Returns why {@link #rejects} would end a call. */
+    Optional<String> problem(FeatureLevel features) {
+        return limitViolation()
+                .or(() -> requiredFeatures()
+                        .flatMap(feature -> features.disabledReason(feature).stream())
+                        .findFirst());
+    }
+
+    private Optional<String> limitViolation() {
+        return TopicLimits.validate(name, type, queueCount, policy);
+    }
+
+    private Stream<Feature> requiredFeatures() {
+        return Stream.of(
+                        Optional.of(Feature.PRIORITY_TOPICS).filter(feature -> type == TopicType.PRIORITY),
+                        policy.ttl().map(ttl -> Feature.MESSAGE_EXPIRY),
+                        policy.dedupWindow().map(window -> Feature.CHOSEN_MESSAGE_IDS))
+                .flatMap(Optional::stream);
+    }
+}

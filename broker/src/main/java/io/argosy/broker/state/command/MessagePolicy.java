@@ -1,0 +1,44 @@
+package io.argosy.broker.state.command;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * The topic settings that apply to each new message, from feature level 18 on. In a command, an empty value means
+ * "unchanged" and zero means "default". In a topic, a default is empty.
+ *
+ * @param ttl the time to live of a message that has none of its own
+ * @param dedupWindow how long a message ID that the application chose is deduplicated
+ */
+public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWindow) {
+
+    public static final MessagePolicy NONE = new MessagePolicy(Optional.empty(), Optional.empty());
+
+    public static final Duration DEDUP_WINDOW_DEFAULT = Duration.ofMinutes(10);
+
+    /** A total order in which the defaults come first. */
+    static final Comparator<MessagePolicy> ORDER = Comparator.comparing(
+                    (MessagePolicy policy) -> policy.ttl.orElse(Duration.ZERO))
+            .thenComparing(policy -> policy.dedupWindow.orElse(Duration.ZERO));
+
+    /** Returns a topic's policy after the change. */
+    public MessagePolicy mergedWith(MessagePolicy change) {
+        return new MessagePolicy(
+                change.ttl.or(() -> ttl).filter(time -> !time.isZero()),
+                change.dedupWindow
+                        .or(() -> dedupWindow)
+                        .filter(time -> !time.isZero() && !time.equals(DEDUP_WINDOW_DEFAULT)));
+    }
+
+    /** Returns only the values that differ from the defaults. */
+    public MessagePolicy withoutDefaults() {
+        return NONE.mergedWith(this);
+    }
+
+    /** Returns the change that gives any topic this policy. */
+    public MessagePolicy asReplacement() {
+        return new MessagePolicy(
+                Optional.of(ttl.orElse(Duration.ZERO)), Optional.of(dedupWindow.orElse(Duration.ZERO)));
+    }
+}
