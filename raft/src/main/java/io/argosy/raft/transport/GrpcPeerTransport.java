@@ -29,6 +29,7 @@ import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.grpc.PeerEventLoops;
 import io.argosy.wire.grpc.UnaryResponseFuture;
 import io.argosy.wire.name.HostPortFormat;
 import io.grpc.Channel;
@@ -158,7 +159,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     @Override
     public void start(PeerListener peerListener) {
         listener = Optional.of(peerListener);
-        NettyServerBuilder builder = PeerEndpoints.serverBuilder(config.listenAddress(), inboundBytesMax);
+        NettyServerBuilder builder =
+                PeerEventLoops.configure(PeerEndpoints.serverBuilder(config.listenAddress(), inboundBytesMax));
         authenticator.enableTlsAndAuthentication(builder);
         builder.addService(MarshallerOverrides.withAliasingMarshaller(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(extraServices);

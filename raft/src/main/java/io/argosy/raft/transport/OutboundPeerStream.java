@@ -5,6 +5,7 @@ import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEventLoops;
 import io.argosy.wire.grpc.StatusDescription;
 import io.argosy.wire.name.HostPortFormat;
 import io.grpc.CallOptions;
@@ -134,7 +135,9 @@ final class OutboundPeerStream {
             if (closed) {
                 return;
             }
-            attempt = new ConnectionAttempt(context.prover().connect(address, context.inboundBytesMax()));
+            attempt = new ConnectionAttempt(
+                    PeerEventLoops.configure(context.prover().channelBuilder(address, context.inboundBytesMax()))
+                            .build());
             currentAttempt = Optional.of(attempt);
         }
         var unused = context.prover().authenticate(attempt.channel).whenComplete((proved, failure) -> {

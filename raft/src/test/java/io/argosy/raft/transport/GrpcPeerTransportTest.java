@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v1.AppendRequest;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ClientReportAck;
 import io.argosy.proto.v1.RaftFrame;
 import io.argosy.proto.v1.RaftPeerGrpc;
+import io.argosy.proto.v1.RelayGrpc;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -41,6 +44,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,6 +61,7 @@ class GrpcPeerTransportTest {
     private final RaftMember firstMember = new RaftMember(REPLICA_ONE, new UUID(1, 1));
     private final RaftMember secondMember = new RaftMember(REPLICA_TWO, new UUID(2, 2));
     private final Membership group = new Membership(new UUID(7, 7), List.of(firstMember, secondMember));
+    private final DeferredServiceRegistry otherServices = new DeferredServiceRegistry();
     private final List<PeerTransport> startedTransports = new ArrayList<>();
     private final RecordingListener firstListener = new RecordingListener(firstMember);
     private final RecordingListener secondListener = new RecordingListener(secondMember);
@@ -93,7 +98,7 @@ class GrpcPeerTransportTest {
                 new SecureRandom(),
                 System::nanoTime,
                 new MajorityWallClock(() -> Instant.now().plus(ahead), System::nanoTime),
-                new DeferredServiceRegistry());
+                otherServices);
         transport.start(listener);
         startedTransports.add(transport);
         return transport;
@@ -156,6 +161,42 @@ class GrpcPeerTransportTest {
                 .allMatch(from -> from.replica().equals(REPLICA_ONE));
         assertThat(sampleMessages().stream().map(RaftMessage::getClass).distinct())
                 .hasSize(RaftMessage.class.getPermittedSubclasses().length);
+    }
+
+    @Test
+    void messagesArriveWhileOtherServicesOccupyTheirNetworkThreads() {
+        List<Thread> occupied = new CopyOnWriteArrayList<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        otherServices.add(RelayGrpc.bindService(new RelayGrpc.AsyncService() {
+            @Override
+            public void reportClients(ClientReport report, StreamObserver<ClientReportAck> response) {
+                occupied.add(Thread.currentThread());
+                released.join();
+            }
+        }));
+        GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
+        start(secondMember, SECRET, secondListener).joinGroup(group);
+        PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(60));
+        List<ManagedChannel> relays = new ArrayList<>();
+        try {
+            for (int i = 0; i < 8; i++) {
+                ManagedChannel relay = prover.connect(address(REPLICA_TWO), 1 << 20);
+                relays.add(relay);
+                prover.authenticate(relay).join();
+                var unused = RelayGrpc.newFutureStub(relay).reportClients(ClientReport.getDefaultInstance());
+            }
+            await().until(() -> occupied.size() == relays.size());
+
+            transport.joinGroup(group);
+
+            await().until(() -> {
+                transport.send(REPLICA_TWO, new RaftMessage.TimeoutNow(1));
+                return !secondListener.receivedMessages.isEmpty();
+            });
+        } finally {
+            released.complete(null);
+            relays.forEach(ManagedChannel::shutdownNow);
+        }
     }
 
     /** Simulates a copy of a replica's data directory that is started with other ports. */

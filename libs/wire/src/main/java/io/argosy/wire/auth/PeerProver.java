@@ -82,7 +82,8 @@ public final class PeerProver {
         return new PeerChannels(peer -> channelBuilder(peer, inboundBytesMax), this::authenticate);
     }
 
-    NettyChannelBuilder channelBuilder(InetSocketAddress peer, int inboundBytesMax) {
+    /** Returns a builder for the channel that {@link #connect} opens. */
+    public NettyChannelBuilder channelBuilder(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder channel = PeerEndpoints.channelBuilder(peer, inboundBytesMax);
         tls.enableTls(channel);
         return channel;
