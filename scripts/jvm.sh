@@ -105,7 +105,9 @@ jvm_flags() {
       echo "-XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000" ;;
     namesrv)
       [ -n "$(chosen_collector)" ] || echo "-XX:+UseSerialGC"
-      echo "-Xms32m -Xmx128m" ;;
+      # The heap grows only with the clients, and sets their limit. Their sockets and TLS state are outside of the heap.
+      find_memory
+      echo "-Xms32m -Xmx$((memory_mib < 1536 ? memory_mib / 2 : 768))m" ;;
     # Long-running commands need the optimizing compiler and a larger heap.
     dev | bench | console) echo "-XX:+UseSerialGC -Xmx1g -XX:+ExitOnOutOfMemoryError" ;;
     *) echo "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m" ;;

@@ -84,9 +84,10 @@ namesrv:
   replicas: 2
   # Name server configuration keys, nested or dotted.
   config: {}
+  # The limit allows more than 20,000 clients per name server. Raise the request too if you expect more than 7,000.
   resources:
     requests: {cpu: 100m, memory: 512Mi}
-    limits: {memory: 512Mi}
+    limits: {memory: 1536Mi}
   javaOptions: ""
 
 console:

@@ -48,9 +48,6 @@ final class ReplicaWiring {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaWiring.class);
 
-    /** The estimated heap usage of one client connection. */
-    private static final int HEAP_BYTES_PER_CONNECTION = 32 << 10;
-
     final BrokerContext context;
     final ServerMetrics serverMetrics;
     final BrokerMetrics metrics;
@@ -88,7 +85,7 @@ final class ReplicaWiring {
         opsServer = lifecycle.add(
                 "ops", MetricsAndHealthServer.start(config.listen().ops(), serverMetrics, readiness));
         stopReasonExchange = new ReplicaStopReasonExchange(context.clock);
-        clientLimits = ClientLimits.fromProcessResources(HEAP_BYTES_PER_CONNECTION, config.connectionsPerAddress());
+        clientLimits = ClientLimits.fromProcessResources(config.connectionsPerAddress());
         clientLimits.registerGauges(metrics::registerGauge);
         clientLimits.setRejectedSendCounter(metrics::countRejection);
         context.clientTls.registerGauges(metrics::registerGauge, context.clock);

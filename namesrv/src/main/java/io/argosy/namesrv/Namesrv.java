@@ -45,9 +45,6 @@ public final class Namesrv implements AutoCloseable {
     /** Large enough for a registration that lists several hundred thousand topics. */
     private static final int REGISTRATION_BYTES_MAX = 64 << 20;
 
-    /** Estimated heap bytes per client connection. Connections account for most of a name server's heap. */
-    private static final int HEAP_BYTES_PER_CONNECTION = 12 << 10;
-
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(2);
@@ -94,7 +91,7 @@ public final class Namesrv implements AutoCloseable {
                 "Replicas whose registration is rejected because another broker group or process uses their name"
                         + " (name server only)",
                 () -> table.rejectedReplicas().size());
-        ClientLimits limits = ClientLimits.fromProcessResources(HEAP_BYTES_PER_CONNECTION);
+        ClientLimits limits = ClientLimits.fromProcessResources(0);
         limits.registerGauges(metrics::registerGauge);
         InstantSource clock = InstantSource.system();
         SecurityFiles files = SecurityFiles.read(config, clock);

@@ -128,10 +128,11 @@ public final class ConnectionLoads implements Callable<Integer> {
             long startNanos = System.nanoTime();
             population.connect(targetAddress(cluster), Duration.ofSeconds(seconds));
             double took = secondsSince(startNanos);
+            long connected = population.connectedCount();
             report(
-                    took <= seconds + OVERRUN_SECONDS_MAX,
+                    connected == clients && took <= seconds + OVERRUN_SECONDS_MAX,
                     "%d clients connected in %.1f s",
-                    population.connectedCount(),
+                    connected,
                     took);
             if (kills) {
                 killLeader(cluster, leader, population);
@@ -148,7 +149,7 @@ public final class ConnectionLoads implements Callable<Integer> {
                 kills
                         ? leaders == 1 && replicas.exitedReplicas().equals(Integer.toString(leader))
                         : replicas.hadNoExitOrElection(),
-                "leader was replica %d; new leaders: %d; new terms: %d; exited replicas: %s",
+                "leader was replica %d; new leaders: %d; new terms: %d; IDs of exited replicas: %s",
                 leader,
                 leaders,
                 replicas.leaderChanges(),

@@ -67,7 +67,7 @@ final class NameServerClientListenerTest {
         listener = NameServerClientListener.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 tls,
-                ClientLimits.fromProcessResources(1 << 10),
+                ClientLimits.fromProcessResources(0),
                 new RouteTableSource(table),
                 table::namespaces,
                 table::retryPolicy,

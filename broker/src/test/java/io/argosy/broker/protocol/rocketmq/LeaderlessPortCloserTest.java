@@ -50,7 +50,7 @@ final class LeaderlessPortCloserTest {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
         portCloser = new LeaderlessPortCloser(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                address -> ClientListenerFactory.builder(address, tls, ClientLimits.fromProcessResources(1 << 10))
+                address -> ClientListenerFactory.builder(address, tls, ClientLimits.fromProcessResources(0))
                         .build(),
                 leadership,
                 catchUp,

@@ -26,6 +26,12 @@ public final class ClientLimits {
      */
     private static final int REQUESTS_WAITING_MAX = 256;
 
+    /**
+     * The heap that each allowed connection requires. A gRPC session retains up to 23 KiB, with TLS and once its HTTP/2
+     * header table has filled. The remainder is for requests and for the server's own data.
+     */
+    private static final int HEAP_BYTES_PER_CONNECTION = 32 << 10;
+
     private final ByteBudget requestBudget;
     private final ByteBudget responseBudget;
     private final ByteBudget unauthenticatedBudget;
@@ -55,24 +61,15 @@ public final class ClientLimits {
     }
 
     /**
-     * Derives the limits from this process's memory and file descriptor limit.
-     *
-     * @param connectionBytes the heap needed per connection, including the work done for it
-     */
-    public static ClientLimits fromProcessResources(int connectionBytes) {
-        return fromProcessResources(connectionBytes, 0);
-    }
-
-    /**
      * Derives the limits from this process's memory and file descriptor limit, and also limits the connections from
      * each client address.
      *
      * @param connectionsPerAddress the maximum number of connections per client address, or 0 for no limit
      */
-    public static ClientLimits fromProcessResources(int connectionBytes, int connectionsPerAddress) {
+    public static ClientLimits fromProcessResources(int connectionsPerAddress) {
         long heapBytes = Runtime.getRuntime().maxMemory();
         long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_TO_BUDGET_DIVISOR;
-        int connections = (int) Math.min(Integer.MAX_VALUE, heapBytes / connectionBytes);
+        int connections = (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_BYTES_PER_CONNECTION);
         return new ClientLimits(
                 Math.max(BUDGET_BYTES_MIN, bytes),
                 Math.max(BUDGET_BYTES_MIN, bytes),

@@ -35,6 +35,9 @@ final class ConnectionLimit {
      */
     private static final int DESCRIPTORS_FOR_REJECTIONS_DIVISOR = 40;
 
+    /** Bounds the memory of those connections, because a container may allow millions of file descriptors. */
+    private static final int OPEN_REJECTIONS_MAX = 256;
+
     /**
      * The maximum number of client addresses in {@code silentlyRejectedHosts}. That set remembers which clients were rejected
      * without an error message, so that their next attempt gets one.
@@ -175,8 +178,8 @@ final class ConnectionLimit {
                 return false;
             }
         }
-        if (rejectedConnectionsStillOpen.incrementAndGet()
-                <= Math.max(1, descriptors.max() / DESCRIPTORS_FOR_REJECTIONS_DIVISOR)) {
+        long openMax = Math.min(OPEN_REJECTIONS_MAX, descriptors.max() / DESCRIPTORS_FOR_REJECTIONS_DIVISOR);
+        if (rejectedConnectionsStillOpen.incrementAndGet() <= Math.max(1, openMax)) {
             return true;
         }
         rejectedConnectionsStillOpen.decrementAndGet();

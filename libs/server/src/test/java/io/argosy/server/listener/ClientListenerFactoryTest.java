@@ -45,7 +45,7 @@ final class ClientListenerFactoryTest {
     @BeforeEach
     void start() throws Exception {
         tls = TestListeners.selfSignedTls();
-        server = TestListeners.start(tls, ClientLimits.fromProcessResources(1 << 10), new OneGroup().bindService());
+        server = TestListeners.start(tls, ClientLimits.fromProcessResources(0), new OneGroup().bindService());
     }
 
     @AfterEach
@@ -58,7 +58,7 @@ final class ClientListenerFactoryTest {
         CompletableFuture<Void> entered = new CompletableFuture<>();
         CompletableFuture<Void> released = new CompletableFuture<>();
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        Server busy = ClientListenerFactory.builder(anyPort, tls, ClientLimits.fromProcessResources(1 << 10))
+        Server busy = ClientListenerFactory.builder(anyPort, tls, ClientLimits.fromProcessResources(0))
                 .addService(new ClusterGrpc.ClusterImplBase() {
                     @Override
                     public void describeCluster(
@@ -106,7 +106,7 @@ final class ClientListenerFactoryTest {
         SelfSignedCertificate certificate = SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom());
         Server checked = TestListeners.start(
                 ClientPortTls.of(certificate),
-                ClientLimits.fromProcessResources(1 << 10),
+                ClientLimits.fromProcessResources(0),
                 new OneGroup().bindService());
         try {
             assertThat(queryBrokerGroupName(NettyChannelBuilder.forAddress("localhost", checked.getPort())
@@ -172,7 +172,7 @@ final class ClientListenerFactoryTest {
 
     @Test
     void perAddressConnectionLimitIsEnforcedWithAReason() throws Exception {
-        ClientLimits limits = ClientLimits.fromProcessResources(1 << 10, 1);
+        ClientLimits limits = ClientLimits.fromProcessResources(1);
         Server few = TestListeners.start(tls, limits, new OneGroup().bindService());
         try {
             try (SocketChannel first =
@@ -197,7 +197,7 @@ final class ClientListenerFactoryTest {
     /** The port accepts no faster than it checks: one that is not counted slows those after it. */
     @Test
     void refusedConnectionsDoNotDelayAcceptingLaterConnections() throws Exception {
-        ClientLimits limits = ClientLimits.fromProcessResources(1 << 10, 1);
+        ClientLimits limits = ClientLimits.fromProcessResources(1);
         Server few = TestListeners.start(tls, limits);
         List<SocketChannel> connections = new ArrayList<>();
         try {

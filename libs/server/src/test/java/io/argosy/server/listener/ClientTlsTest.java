@@ -104,7 +104,7 @@ final class ClientTlsTest {
                 RANDOM);
         server = TestListeners.start(
                 tls,
-                ClientLimits.fromProcessResources(1 << 10),
+                ClientLimits.fromProcessResources(0),
                 ServerInterceptors.intercept(echoService, echoService));
     }
 

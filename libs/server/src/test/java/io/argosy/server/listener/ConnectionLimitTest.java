@@ -8,6 +8,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class ConnectionLimitTest {
@@ -138,6 +139,14 @@ final class ConnectionLimitTest {
         limit.onRejectionSent();
         assertThat(limit.tryKeepOpenToSendRejection(clientAddress(11, 1003))).isFalse();
         assertThat(limit.tryKeepOpenToSendRejection(clientAddress(11, 1004))).isTrue();
+    }
+
+    @Test
+    void rejectedConnectionsAreBoundedWithAHighDescriptorLimit() {
+        ConnectionLimit high = new ConnectionLimit(1000, FileDescriptorCounter.of(() -> 0, () -> 1 << 20), () -> 0);
+
+        assertThat(IntStream.range(0, 10_000).filter(port -> high.tryKeepOpenToSendRejection(clientAddress(1, port))))
+                .hasSize(256);
     }
 
     private static InetSocketAddress clientAddress(int machine, int port) {

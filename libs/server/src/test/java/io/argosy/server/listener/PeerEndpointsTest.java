@@ -74,7 +74,7 @@ class PeerEndpointsTest {
         assertThat(permittedPingSeconds(PeerEndpoints.serverBuilder(anywhere, 1 << 20)))
                 .isEqualTo(5);
         assertThat(permittedPingSeconds(
-                        ClientListenerFactory.builder(anywhere, tls, ClientLimits.fromProcessResources(1 << 10))))
+                        ClientListenerFactory.builder(anywhere, tls, ClientLimits.fromProcessResources(0))))
                 .isEqualTo(5);
     }
 

@@ -333,7 +333,7 @@ class PeerTlsTest {
         return ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
                         tls,
-                        ClientLimits.fromProcessResources(1))
+                        ClientLimits.fromProcessResources(0))
                 .addService(new EchoTlsService())
                 .intercept(new Sessions());
     }
@@ -376,7 +376,7 @@ class PeerTlsTest {
     void clientPortIsNotMistakenForAPeerPort() throws Exception {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
         int port = start(ClientListenerFactory.builder(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.fromProcessResources(1)));
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.fromProcessResources(0)));
         Member caller = new Member(OLD_SECRET);
 
         assertThatThrownBy(() -> caller.call(port))

@@ -10,6 +10,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class JvmFlagsTest {
 
     @ParameterizedTest
+    @CsvSource({"256, 128", "512, 256", "1536, 768", "65536, 768"})
+    void nameServerHeapIsAtMostHalfOfTheMemory(int memoryMib, int heapMib) throws Exception {
+        String script = ". ../../scripts/jvm.sh; find_java; find_memory() { memory_mib=%s; }; jvm_flags namesrv";
+        Process shell = new ProcessBuilder("sh", "-c", script.formatted(memoryMib)).start();
+
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("-Xmx" + heapMib + "m");
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "-XX:ActiveProcessorCount=1, Shenandoah|G1",
         "-XX:+UseSerialGC, Serial",

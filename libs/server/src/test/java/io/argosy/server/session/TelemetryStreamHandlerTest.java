@@ -90,7 +90,7 @@ final class TelemetryStreamHandlerTest {
             () -> namespaces.getAndSet(nextNamespaces),
             rejectionCache,
             scheduler);
-    private final ClientLimits limits = ClientLimits.fromProcessResources(1 << 10);
+    private final ClientLimits limits = ClientLimits.fromProcessResources(0);
     private Server server;
     private ManagedChannel channel;
 
