@@ -65,7 +65,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long lowestValidReceiptHandl
 
     /** Messages that consumers are still processing keep their leases, to preserve ordering. */
     List<ProgressChange> changesForFifoQueue(QueueProgress progress, long nowMillis) {
-        NavigableMap<Long, Lease> inWork = new TreeMap<>(progress.leases());
+        NavigableMap<Long, Lease> inWork = progress.leases();
         inWork.values().removeIf(lease -> !lease.isInFlight(nowMillis));
         NavigableMap<Long, Lease> skipped =
                 new TreeMap<>(inWork.subMap(Math.max(0, offset - OFFSET_SPAN_MAX), true, offset, false));

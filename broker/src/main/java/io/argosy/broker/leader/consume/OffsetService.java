@@ -88,7 +88,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         if (!consumeService.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
             QueueProgress progress = progressOf(queue);
             boolean onlyCommits = !progress.hasStartOffset()
-                    || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.baseOffset());
+                    || (!progress.hasLeases() && progress.pullOffset().orElse(0) >= progress.baseOffset());
             if (onlyCommits && offset < progress.baseOffset()) {
                 return new ProgressChange.OffsetReset(offset, progress.minValidReceiptNonce());
             }

@@ -30,7 +30,7 @@ public final class ConsumerCrashTracker {
         /** Reset to 0 when the consumer polls again. */
         int unackedAtDisconnect;
         /** A consumer gets only one suspected message at a time, so that a crash identifies the cause. */
-        Optional<UnackedMessage> suspectedPoisonMessage = Optional.empty();
+        Optional<UnackedRange> suspectedPoisonMessage = Optional.empty();
 
         long poisonProbeStartNanos;
     }
@@ -65,15 +65,10 @@ public final class ConsumerCrashTracker {
         return consumers.computeIfAbsent(clientId, first -> new ConsumerState());
     }
 
-    void addLease(String clientId) {
+    /** @param messages negative if leases have ended */
+    void addLeases(String clientId, int messages) {
         if (!clientId.isEmpty()) {
-            consumer(clientId).leaseCount++;
-        }
-    }
-
-    void removeLease(String clientId) {
-        if (!clientId.isEmpty()) {
-            consumer(clientId).leaseCount--;
+            consumer(clientId).leaseCount += messages;
         }
     }
 
@@ -131,14 +126,14 @@ public final class ConsumerCrashTracker {
                 && (!consumer.polling || loop.nanoTime() - consumer.poisonProbeStartNanos < POISON_MESSAGE_TEST_NANOS);
     }
 
-    void startPoisonMessageTest(String clientId, UnackedMessage suspect) {
+    void startPoisonMessageTest(String clientId, UnackedRange suspect) {
         ConsumerState consumer = consumer(clientId);
         consumer.suspectedPoisonMessage = Optional.of(suspect);
         consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
     /** Records an ack or nack, which proves that the message did not crash the consumer. */
-    void onAckOrNack(String clientId, UnackedMessage message) {
+    void onAckOrNack(String clientId, UnackedRange message) {
         ConsumerState consumer = consumer(clientId);
         if (consumer.suspectedPoisonMessage.filter(message::equals).isPresent()) {
             consumer.suspectedPoisonMessage = Optional.empty();
@@ -148,7 +143,7 @@ public final class ConsumerCrashTracker {
     // ---- attempt outcomes ----
 
     /** Determines why a lease expired: the response was lost, or the consumer was too slow or terminated. */
-    DeliveryFailureKind classifyLeaseExpiry(UnackedMessage message) {
+    DeliveryFailureKind classifyLeaseExpiry(UnackedRange message) {
         ConsumerState consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.disconnectedNanos
                 .filter(nanos -> nanos - message.leasedAtNanos >= 0)
@@ -161,7 +156,7 @@ public final class ConsumerCrashTracker {
     }
 
     /** Determines whether this unacknowledged message probably crashed its terminated consumer. */
-    DeliveryFailureKind classifyConsumerTermination(UnackedMessage message) {
+    DeliveryFailureKind classifyConsumerTermination(UnackedRange message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
         if (closedGracefully.test(clientId)) {

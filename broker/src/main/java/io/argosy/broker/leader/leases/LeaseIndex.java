@@ -2,6 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.state.group.Lease;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,15 +16,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Indexes the delivered but unacknowledged messages of a {@link LeaseTable} by lease expiry time, by receive request
- * and by client, and accounts for their memory. Used on the event loop only.
+ * Indexes the delivered but unacknowledged messages of a {@link LeaseTable} by offset, lease expiry time, receive
+ * request and client, splits their ranges, and accounts for their memory. Used on the event loop only.
  */
 final class LeaseIndex {
 
-    private static final Comparator<UnackedMessage> BY_EXPIRY = Comparator.comparingLong(
-                    (UnackedMessage delivery) -> delivery.lease.visibleAtMillis())
+    private static final Comparator<UnackedRange> BY_EXPIRY = Comparator.comparingLong(
+                    (UnackedRange delivery) -> delivery.lease.visibleAtMillis())
             .thenComparingInt(delivery -> delivery.queue.key.queueId())
-            .thenComparingLong(delivery -> delivery.offset);
+            .thenComparingLong(delivery -> delivery.lastOffset);
 
     /** The heap overhead of a string, excluding its characters. */
     private static final int STRING_OVERHEAD_BYTES = 48;
@@ -31,9 +32,9 @@ final class LeaseIndex {
     private final MemoryCharge memory;
     private final MemoryCharge failureTextMemory;
     /** The messages whose lease has not expired, ordered by expiry time. */
-    private final NavigableSet<UnackedMessage> activeLeases = new TreeSet<>(BY_EXPIRY);
+    private final NavigableSet<UnackedRange> activeLeases = new TreeSet<>(BY_EXPIRY);
 
-    private final Map<Long, Set<UnackedMessage>> messagesByReceiveAttempt = new HashMap<>();
+    private final Map<Long, Set<UnackedRange>> rangesByReceiveAttempt = new HashMap<>();
     private final Map<String, Integer> autoRenewLeaseCountsByClient = new HashMap<>();
     private int count;
 
@@ -42,39 +43,84 @@ final class LeaseIndex {
         this.failureTextMemory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.FAILURE_TEXTS));
     }
 
-    void add(UnackedMessage delivery) {
-        Lease lease = delivery.lease;
-        count++;
-        memory.charge(LeaseTable.BYTES_PER_LEASE);
-        failureTextMemory.charge(failureTextBytes(lease));
+    void add(UnackedRange delivery) {
+        addToCounts(delivery.lease, delivery.count());
+        insert(delivery);
+    }
+
+    private void insert(UnackedRange delivery) {
+        delivery.queue.deliveries.put(delivery.lastOffset, delivery);
         activeLeases.add(delivery);
-        if (lease.receiveAttemptHash() != 0) {
-            messagesByReceiveAttempt
-                    .computeIfAbsent(lease.receiveAttemptHash(), key -> new TreeSet<>(BY_EXPIRY))
+        if (delivery.lease.receiveAttemptHash() != 0) {
+            rangesByReceiveAttempt
+                    .computeIfAbsent(delivery.lease.receiveAttemptHash(), key -> new TreeSet<>(BY_EXPIRY))
                     .add(delivery);
-        }
-        if (lease.autoRenew()) {
-            autoRenewLeaseCountsByClient.merge(lease.clientId(), 1, Integer::sum);
         }
     }
 
-    /** Must be called before the message's lease is replaced, because the index is keyed by its fields. */
-    void remove(UnackedMessage delivery) {
+    /** Must be called before the range's lease is replaced, because the index is keyed by its fields. */
+    void remove(UnackedRange delivery) {
         Lease lease = delivery.lease;
-        count--;
-        memory.release(LeaseTable.BYTES_PER_LEASE);
-        failureTextMemory.release(failureTextBytes(lease));
+        addToCounts(lease, -delivery.count());
+        delivery.queue.deliveries.remove(delivery.lastOffset);
         activeLeases.remove(delivery);
         if (lease.receiveAttemptHash() != 0) {
-            messagesByReceiveAttempt.computeIfPresent(lease.receiveAttemptHash(), (key, known) -> {
+            rangesByReceiveAttempt.computeIfPresent(lease.receiveAttemptHash(), (key, known) -> {
                 known.remove(delivery);
                 return known.isEmpty() ? null : known;
             });
         }
+    }
+
+    /** Removes the first messages of a range, but not all of them. This changes no key. */
+    void removeFirst(UnackedRange delivery, int messages) {
+        addToCounts(delivery.lease, -messages);
+        delivery.offset += messages;
+    }
+
+    private void addToCounts(Lease lease, int messages) {
+        count += messages;
+        memory.charge((long) messages * LeaseTable.BYTES_PER_LEASE);
+        failureTextMemory.charge((long) messages * failureTextBytes(lease));
         if (lease.autoRenew()) {
-            autoRenewLeaseCountsByClient.computeIfPresent(
-                    lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
+            autoRenewLeaseCountsByClient.merge(
+                    lease.clientId(), messages, (before, more) -> before + more == 0 ? null : before + more);
         }
+    }
+
+    /** Returns the part of the range that lies in [first, end), after splitting off the rest. They must overlap. */
+    UnackedRange split(UnackedRange range, long first, long end) {
+        if (range.offset < first) {
+            insert(range.splitBelow(first));
+        }
+        if (range.endOffset() <= end) {
+            return range;
+        }
+        UnackedRange part = range.splitBelow(end);
+        insert(part);
+        return part;
+    }
+
+    /** Returns the queue's ranges in [first, end), after splitting those that cross a boundary. */
+    List<UnackedRange> rangesWithin(QueueDeliveryState queue, long first, long end) {
+        List<UnackedRange> ranges = new ArrayList<>();
+        Optional<UnackedRange> next = queue.firstDelivery(first, end);
+        while (next.isPresent()) {
+            ranges.add(split(next.get(), first, end));
+            next = queue.firstDelivery(next.get().endOffset(), end);
+        }
+        return ranges;
+    }
+
+    /** Splits the ranges into ranges of one message each, and returns these. */
+    List<UnackedRange> splitIntoMessages(List<UnackedRange> ranges) {
+        List<UnackedRange> messages = new ArrayList<>();
+        for (UnackedRange range : ranges) {
+            for (long offset = range.offset; offset <= range.lastOffset; offset++) {
+                messages.add(split(range, offset, offset + 1));
+            }
+        }
+        return messages;
     }
 
     /** The text is on the heap twice (lease table and replicated state), usually at one byte per character. */
@@ -85,14 +131,15 @@ final class LeaseIndex {
     }
 
     /** Removes the running lease. The message is still counted, because its delivery attempts must be kept. */
-    void onExpired(UnackedMessage delivery) {
+    void onExpired(UnackedRange delivery) {
         activeLeases.remove(delivery);
     }
 
-    Optional<UnackedMessage> firstExpired(long nowMillis) {
+    /** Returns the single message whose lease expired first. */
+    Optional<UnackedRange> firstExpired(long nowMillis) {
         return activeLeases.isEmpty() || activeLeases.first().lease.visibleAtMillis() > nowMillis
                 ? Optional.empty()
-                : Optional.of(activeLeases.first());
+                : Optional.of(activeLeases.first()).map(range -> split(range, range.offset, range.offset + 1));
     }
 
     OptionalLong nextExpiryMillis() {
@@ -102,12 +149,12 @@ final class LeaseIndex {
     }
 
     /** Returns the unacknowledged messages that were delivered for one receive request and its retries. */
-    List<UnackedMessage> messagesOfReceiveAttempt(long attemptKey) {
-        return List.copyOf(messagesByReceiveAttempt.getOrDefault(attemptKey, Set.of()));
+    List<UnackedRange> rangesOfReceiveAttempt(long attemptKey) {
+        return List.copyOf(rangesByReceiveAttempt.getOrDefault(attemptKey, Set.of()));
     }
 
     /** Returns a copy, so the caller may change leases while it iterates. */
-    List<UnackedMessage> unexpiredMessages(Predicate<UnackedMessage> chosen) {
+    List<UnackedRange> unexpiredRanges(Predicate<UnackedRange> chosen) {
         return activeLeases.stream().filter(chosen).toList();
     }
 

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.LeaseRanges;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.wire.route.HandleBrokerGroupParser;
@@ -10,23 +11,26 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /**
  * Tracks the delivered but unacknowledged messages of one consumer group in one topic. Each such message has a lease,
  * which hides it from other consumers until the lease expires. This class validates receipt handles, processes
- * acknowledgements, and expires and changes leases. Each message is an {@link UnackedMessage}, and each failed delivery
- * is classified by a {@link DeliveryFailureKind}.
+ * acknowledgements, and expires and changes leases. Messages are kept in {@link UnackedRange}s, and each failed
+ * delivery is classified by a {@link DeliveryFailureKind}.
  *
  * <p>Changes take effect here immediately, and are replicated through the {@link ProgressJournal} in the same order.
  * Not thread-safe; callers pass in the current time.
  */
 public final class LeaseTable {
 
-    /** The estimated heap bytes per unacknowledged message, in this table and the replicated state together. */
+    /**
+     * The estimated heap bytes per unacknowledged message, in this table and the replicated state together. A message in
+     * a range takes far less, but is charged the same, because the range can be split at any time.
+     */
     public static final int BYTES_PER_LEASE = 300;
 
     /**
@@ -62,7 +66,7 @@ public final class LeaseTable {
     /** Is notified when messages may have become deliverable, for example because a lease has expired. */
     interface AvailabilityListener {
 
-        void onRedeliverable(UnackedMessage delivery);
+        void onRedeliverable(UnackedRange delivery);
 
         /** Signals that the queue may have messages to deliver. */
         void onQueueMayHaveMessages(QueueDeliveryState queue);
@@ -136,8 +140,10 @@ public final class LeaseTable {
                 messageGroupMemory,
                 consumerCrashTracker);
         queues.put(queueId, queue);
-        progress.leases().forEach((offset, lease) -> track(new UnackedMessage(queue, offset, lease)));
-        queue.fifoScheduler.ifPresent(groups -> progress.leases().keySet().forEach(groups::blockMessageGroupOf));
+        for (LeaseRanges.Range range : progress.leaseRanges()) {
+            track(new UnackedRange(queue, range.first(), range.end(), range.lease()));
+            queue.fifoScheduler.ifPresent(groups -> range.offsets().forEach(groups::blockMessageGroupOf));
+        }
         updateAckTrackingMemory(queue);
         return queue;
     }
@@ -145,9 +151,8 @@ public final class LeaseTable {
     /** Releases this table's memory, and subtracts its messages from each consumer's unacknowledged count. */
     void close() {
         queues.values()
-                .forEach(queue -> queue.deliveries.values().stream()
-                        .filter(delivery -> delivery.state == UnackedMessage.State.IN_FLIGHT)
-                        .forEach(delivery -> consumerCrashTracker.removeLease(delivery.lease.clientId())));
+                .forEach(queue ->
+                        queue.deliveries.values().forEach(delivery -> addToConsumer(delivery, -delivery.count())));
         closed = true;
         index.close();
         ackTrackingMemory.close();
@@ -170,8 +175,14 @@ public final class LeaseTable {
                         consumerCrashTracker));
     }
 
-    Optional<UnackedMessage> find(int queueId, long offset) {
-        return Optional.ofNullable(queue(queueId).deliveries.get(offset));
+    /** Returns a delivered, unacknowledged message as a range of its own. */
+    Optional<UnackedRange> find(int queueId, long offset) {
+        return queue(queueId).firstDelivery(offset, offset + 1).map(range -> index.split(range, offset, offset + 1));
+    }
+
+    /** Returns each delivered, unacknowledged message in [first, end) as a range of its own. */
+    List<UnackedRange> findAll(QueueDeliveryState queue, long first, long end) {
+        return index.splitIntoMessages(index.rangesWithin(queue, first, end));
     }
 
     /** Returns the progress in a queue, including changes that are not replicated yet. */
@@ -220,8 +231,8 @@ public final class LeaseTable {
         long jump = wallToMonotonicClockOffset.isEmpty() ? 0 : offset - wallToMonotonicClockOffset.getAsLong();
         wallToMonotonicClockOffset = OptionalLong.of(offset);
         if (Math.abs(jump) > CLOCK_JUMP_MILLIS) {
-            for (UnackedMessage known :
-                    index.unexpiredMessages(message -> consumerCrashTracker.isOfThisTerm(message.lease))) {
+            for (UnackedRange known :
+                    index.unexpiredRanges(message -> consumerCrashTracker.isOfThisTerm(message.lease))) {
                 lease(known, known.lease.withVisibleAt(known.lease.visibleAtMillis() + jump));
             }
         }
@@ -230,7 +241,7 @@ public final class LeaseTable {
     // ---- failed attempts ----
 
     /** Ends an unacknowledged attempt. Unless it was the last, the message is redelivered from the given time. */
-    private void endDeliveryAttempt(UnackedMessage delivery, DeliveryFailureKind end, long visibleAtMillis) {
+    private void endDeliveryAttempt(UnackedRange delivery, DeliveryFailureKind end, long visibleAtMillis) {
         if (delivery.lease.isStaleAfterSeek()) {
             endStaleLease(delivery);
             return;
@@ -255,10 +266,10 @@ public final class LeaseTable {
     /** Processes the expired leases: each message is queued for redelivery or dead-lettered. */
     public void expire(long nowMillis) {
         adjustForClockJump(nowMillis);
-        for (Optional<UnackedMessage> next = index.firstExpired(nowMillis);
+        for (Optional<UnackedRange> next = index.firstExpired(nowMillis);
                 next.isPresent();
                 next = index.firstExpired(nowMillis)) {
-            UnackedMessage expired = next.get();
+            UnackedRange expired = next.get();
             if (expired.lease.isStaleAfterSeek()) {
                 endStaleLease(expired);
                 continue;
@@ -268,7 +279,7 @@ public final class LeaseTable {
                         expired, consumerCrashTracker.classifyLeaseExpiry(expired), expired.lease.visibleAtMillis());
             }
             if (attemptLimit.isLastAttempt(expired.lease.attempt())) {
-                endLease(expired, UnackedMessage.State.MOVING_TO_DLQ);
+                endLease(expired, UnackedRange.State.MOVING_TO_DLQ);
                 attemptLimit.onAttemptsExhausted(
                         expired.queue.key, expired.offset, expired.lease, expired.failureKind.reason());
             } else {
@@ -277,8 +288,8 @@ public final class LeaseTable {
         }
     }
 
-    private void requeue(UnackedMessage delivery) {
-        endLease(delivery, UnackedMessage.State.AWAITING_RETRY);
+    private void requeue(UnackedRange delivery) {
+        endLease(delivery, UnackedRange.State.AWAITING_RETRY);
         delivery.resendCount = 0;
         delivery.queue.redeliverable.put(delivery.offset, delivery);
         delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblockMessageGroupOf(delivery.offset));
@@ -290,20 +301,20 @@ public final class LeaseTable {
      * messages with the same ordering key. If the reset skipped the message, it is now acknowledged. Otherwise it is
      * redelivered.
      */
-    void endStaleLease(UnackedMessage delivery) {
-        removeMessage(delivery);
+    void endStaleLease(UnackedRange delivery) {
+        remove(delivery);
         if (delivery.lease.isSkipped()) {
             ackOrSkip(delivery.queue, new ProgressChange.Acked(delivery.offset, 1));
         } else {
-            requeue(lease(delivery.queue, delivery.offset, 1, delivery.lease.asUndelivered()));
+            requeue(leaseMessage(delivery.queue, delivery.offset, delivery.lease.asUndelivered()));
         }
     }
 
     /** Ends the leases of a departed push consumer no later than the given time. */
     void release(String clientId, long visibleAtMillis) {
         if (index.hasAutoRenewingLeases(clientId)) {
-            index.unexpiredMessages(known ->
-                            known.lease.autoRenew() && known.lease.clientId().equals(clientId))
+            index.splitIntoMessages(index.unexpiredRanges(known ->
+                            known.lease.autoRenew() && known.lease.clientId().equals(clientId)))
                     .forEach(known -> endDeliveryAttempt(
                             known,
                             consumerCrashTracker.classifyConsumerTermination(known),
@@ -314,8 +325,7 @@ public final class LeaseTable {
     /** Releases messages that were leased to a consumer but never sent, without counting a delivery attempt. */
     public void undoLeases(int queueId, long first, int count, Lease delivered) {
         QueueDeliveryState queue = queue(queueId);
-        for (UnackedMessage known :
-                List.copyOf(queue.deliveries.subMap(first, first + count).values())) {
+        for (UnackedRange known : findAll(queue, first, first + count)) {
             if (known.lease.receiptHandleNonce() != delivered.receiptNonce()) {
                 continue;
             }
@@ -344,13 +354,14 @@ public final class LeaseTable {
     public LeasedBatch leasesForRetriedReceive(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
         adjustForClockJump(nowMillis);
         LeasedBatch delivery = new LeasedBatch(true);
-        List<UnackedMessage> sent = index.messagesOfReceiveAttempt(claim.receiveAttemptKey()).stream()
-                .filter(known -> known.lease.visibleAtMillis() > nowMillis)
-                .toList();
+        List<UnackedRange> sent =
+                index.splitIntoMessages(index.rangesOfReceiveAttempt(claim.receiveAttemptKey())).stream()
+                        .filter(known -> known.lease.visibleAtMillis() > nowMillis)
+                        .toList();
         boolean resendsExhausted = sent.stream().anyMatch(known -> known.resendCount >= LOST_RESPONSE_RESENDS_MAX);
         DeliveryFailureKind end =
                 sent.size() > 1 ? DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_DIED;
-        for (UnackedMessage known : sent) {
+        for (UnackedRange known : sent) {
             if (known.lease.isStaleAfterSeek()) {
                 endStaleLease(known);
             } else if (resendsExhausted) {
@@ -375,13 +386,13 @@ public final class LeaseTable {
 
     /** Counts the sending of a batch from {@link #leasesForRetriedReceive} toward {@link #LOST_RESPONSE_RESENDS_MAX}. */
     public void onResent(LeasedBatch delivery) {
-        delivery.ranges().forEach(slice -> messagesStillLeased(slice).forEach(known -> known.resendCount++));
+        delivery.ranges().forEach(slice -> rangesStillLeased(slice).forEach(known -> known.resendCount++));
     }
 
     /** Returns the messages of the range that have been neither acknowledged nor redelivered since. */
-    List<UnackedMessage> messagesStillLeased(LeasedBatch.LeasedRange slice) {
+    List<UnackedRange> rangesStillLeased(LeasedBatch.LeasedRange slice) {
         QueueDeliveryState queue = queue(slice.queue().key.queueId());
-        return queue.deliveries.subMap(slice.firstOffset(), slice.firstOffset() + slice.count()).values().stream()
+        return index.rangesWithin(queue, slice.firstOffset(), slice.firstOffset() + slice.count()).stream()
                 .filter(known ->
                         known.lease.receiptHandleNonce() == slice.lease().receiptNonce())
                 .toList();
@@ -392,7 +403,7 @@ public final class LeaseTable {
      * If such a message is not acknowledged in time, that does not count as a failed delivery attempt.
      */
     void markInheritedLeasesMaybeUndelivered(long startMillis) {
-        index.unexpiredMessages(known -> !consumerCrashTracker.isOfThisTerm(known.lease)
+        index.unexpiredRanges(known -> !consumerCrashTracker.isOfThisTerm(known.lease)
                         && !known.lease.autoRenew()
                         && known.lease.visibleAtMillis() > startMillis)
                 .forEach(known -> known.maybeUndelivered = true);
@@ -478,9 +489,9 @@ public final class LeaseTable {
         if (!handle.autoRenew() || !wasIssuedAfterLastOffsetReset(handle)) {
             return false;
         }
-        Optional<UnackedMessage> redelivered = find(handle.queueId(), handle.offset())
+        Optional<UnackedRange> redelivered = find(handle.queueId(), handle.offset())
                 .filter(known ->
-                        fifo && known.state == UnackedMessage.State.IN_FLIGHT && known.lease.isInFlight(nowMillis));
+                        fifo && known.state == UnackedRange.State.IN_FLIGHT && known.lease.isInFlight(nowMillis));
         if (redelivered.isPresent()) {
             // The message was already redelivered to a second consumer. To preserve ordering, later messages with the
             // same key stay blocked until that consumer has finished too.
@@ -495,13 +506,48 @@ public final class LeaseTable {
     // ---- operations on valid handles ----
 
     public void ack(ReceiptHandle handle) {
+        ack(queue(handle.queueId()), handle.offset(), 1);
+    }
+
+    /**
+     * Acknowledges {@code count} consecutive messages, beginning with the handle's, if all of them have the handle's
+     * lease and that lease is valid. The handle needs no earlier validation.
+     *
+     * @return false if nothing was acknowledged. Single messages may still be valid; see {@link #validateHandle}.
+     */
+    public boolean ackRange(ReceiptHandle first, int count, long nowMillis) {
+        adjustForClockJump(nowMillis);
+        if (count <= 0 || !wasIssuedAfterLastOffsetReset(first)) {
+            return false;
+        }
+        QueueDeliveryState queue = queue(first.queueId());
+        int valid = queue.progress.countLeases(
+                first.offset(),
+                first.offset() + count,
+                lease -> lease.receiptNonce() == first.nonce() && lease.visibleAtMillis() > nowMillis);
+        if (valid == count) {
+            ack(queue, first.offset(), count);
+        }
+        return valid == count;
+    }
+
+    private void ack(QueueDeliveryState queue, long first, int count) {
         backoff.onSuccess();
-        QueueDeliveryState queue = queue(handle.queueId());
-        find(handle.queueId(), handle.offset()).ifPresent(delivery -> {
-            consumerCrashTracker.onAckOrNack(delivery.lease.clientId(), delivery);
-            removeMessage(delivery);
-        });
-        ackOrSkip(queue, new ProgressChange.Acked(handle.offset(), 1));
+        long end = first + count;
+        Optional<UnackedRange> next = queue.firstDelivery(first, end);
+        while (next.isPresent()) {
+            UnackedRange range = index.split(next.get(), first, Long.MAX_VALUE);
+            if (range.endOffset() > end) {
+                int acked = (int) (end - range.offset);
+                addToConsumer(range, -acked);
+                index.removeFirst(range, acked);
+            } else {
+                consumerCrashTracker.onAckOrNack(range.lease.clientId(), range);
+                remove(range);
+            }
+            next = queue.firstDelivery(range.endOffset(), end);
+        }
+        ackOrSkip(queue, new ProgressChange.Acked(first, count));
     }
 
     /** Reports a negative acknowledgement to the backoff. The caller must then call {@link #changeVisibility}. */
@@ -529,10 +575,9 @@ public final class LeaseTable {
         long nonce = rejected ? handle.nonce() : freshNonce;
         String kept = rejected && index.canStoreFailureTexts() ? failure : "";
         int attempt = rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();
-        UnackedMessage delivery = lease(
+        UnackedRange delivery = leaseMessage(
                 queue(handle.queueId()),
                 handle.offset(),
-                1,
                 new Lease(attempt, visibleAtMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
         delivery.maybeUndelivered = false;
@@ -551,7 +596,8 @@ public final class LeaseTable {
     /** Hides a delivered message from other consumers until the given time. Its receipt handle stays valid. */
     public Lease extendLease(ReceiptHandle handle, String clientId, long visibleAtMillis) {
         Lease lease = new Lease(handle.attempt(), visibleAtMillis, handle.nonce(), clientId, 0, false);
-        return lease(queue(handle.queueId()), handle.offset(), 1, lease).lease;
+        lease(queue(handle.queueId()), handle.offset(), 1, lease);
+        return lease;
     }
 
     /** Extends or recreates the message's lease if necessary, so that it lasts at least until the given time. */
@@ -569,9 +615,10 @@ public final class LeaseTable {
 
     /** Returns the offsets of delivered but unacknowledged messages below the given one, in ascending order. */
     public List<Long> unackedOffsets(int queueId, long below) {
-        return queue(queueId).deliveries.headMap(below, false).values().stream()
+        return index.rangesWithin(queue(queueId), 0, below).stream()
                 .filter(known -> known.lease.wasDelivered() && !known.lease.isStaleAfterSeek())
-                .map(known -> known.offset)
+                .flatMap(known ->
+                        LongStream.range(known.offset, known.endOffset()).boxed())
                 .toList();
     }
 
@@ -582,8 +629,8 @@ public final class LeaseTable {
      * @return the message's current lease; empty if the message is already acknowledged
      */
     public Optional<Lease> leaseForDlqMove(int queueId, long offset, long visibleAtMillis) {
-        Optional<UnackedMessage> known = find(queueId, offset);
-        known.filter(delivery -> delivery.state == UnackedMessage.State.AWAITING_RETRY)
+        Optional<UnackedRange> known = find(queueId, offset);
+        known.filter(delivery -> delivery.state == UnackedRange.State.AWAITING_RETRY)
                 .ifPresent(delivery -> lease(delivery, delivery.lease.asReleased(true, visibleAtMillis)));
         return known.map(delivery -> delivery.lease);
     }
@@ -641,7 +688,7 @@ public final class LeaseTable {
     public void onDlqMoveCompleted(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {
-            removeMessage(delivery);
+            remove(delivery);
             apply(queue, new ProgressChange.Acked(offset, 1));
         });
         listener.onQueueMayHaveMessages(queue);
@@ -652,7 +699,7 @@ public final class LeaseTable {
         QueueDeliveryState queue = queue(queueId);
         if (!queue.progress.isAcked(offset)) {
             backoff.cancelProbe();
-            find(queueId, offset).ifPresent(this::removeMessage);
+            find(queueId, offset).ifPresent(this::remove);
             ackOrSkip(queue, new ProgressChange.Acked(offset, 1));
         }
     }
@@ -661,7 +708,7 @@ public final class LeaseTable {
     public void dropBelow(int queueId, long minOffset) {
         QueueDeliveryState queue = queue(queueId);
         if (minOffset > queue.progress.baseOffset()) {
-            List.copyOf(queue.deliveries.headMap(minOffset, false).values()).forEach(this::removeMessage);
+            index.rangesWithin(queue, 0, minOffset).forEach(this::remove);
             ackOrSkip(queue, new ProgressChange.Advanced(minOffset));
         }
     }
@@ -674,58 +721,64 @@ public final class LeaseTable {
         listener.onQueueMayHaveMessages(queue);
     }
 
-    void lease(UnackedMessage delivery, Lease lease) {
-        lease(delivery.queue, delivery.offset, 1, lease);
+    void lease(UnackedRange delivery, Lease lease) {
+        lease(delivery.queue, delivery.offset, delivery.count(), lease);
     }
 
-    /** Leases {@code count} consecutive messages, replicates the change, and returns the last message. */
-    UnackedMessage lease(QueueDeliveryState queue, long first, int count, Lease lease) {
-        UnackedMessage last = null;
-        for (long offset = first; offset < first + count; offset++) {
-            last = queue.deliveries.get(offset);
-            if (last == null) {
-                last = new UnackedMessage(queue, offset, lease);
-            } else {
-                untrack(last);
-                last.lease = lease;
+    private UnackedRange leaseMessage(QueueDeliveryState queue, long offset, Lease lease) {
+        lease(queue, offset, 1, lease);
+        return queue.firstDelivery(offset, offset + 1).orElseThrow();
+    }
+
+    /** Leases {@code count} consecutive messages, and replicates the change. */
+    void lease(QueueDeliveryState queue, long first, int count, Lease lease) {
+        long next = first;
+        for (UnackedRange known : index.rangesWithin(queue, first, first + count)) {
+            if (next < known.offset) {
+                track(new UnackedRange(queue, next, known.offset, lease));
             }
-            track(last);
+            untrack(known);
+            known.lease = lease;
+            track(known);
+            next = known.endOffset();
+        }
+        if (next < first + count) {
+            track(new UnackedRange(queue, next, first + count, lease));
         }
         applyAndRecord(queue, new ProgressChange.Leased(first, count, lease));
-        return Objects.requireNonNull(last);
     }
 
-    private void track(UnackedMessage delivery) {
-        delivery.state = UnackedMessage.State.IN_FLIGHT;
+    private void track(UnackedRange delivery) {
+        delivery.state = UnackedRange.State.IN_FLIGHT;
         delivery.leasedAtNanos = consumerCrashTracker.nanoTime();
-        delivery.queue.deliveries.put(delivery.offset, delivery);
         index.add(delivery);
-        if (!closed) {
-            consumerCrashTracker.addLease(delivery.lease.clientId());
+        addToConsumer(delivery, delivery.count());
+    }
+
+    /** Changes the count of unacknowledged messages of the consumer that holds the range, if there is one. */
+    private void addToConsumer(UnackedRange delivery, int messages) {
+        if (delivery.state == UnackedRange.State.IN_FLIGHT && !closed) {
+            consumerCrashTracker.addLeases(delivery.lease.clientId(), messages);
         }
     }
 
     /** Records that the message is no longer leased to a consumer. */
-    private void endLease(UnackedMessage delivery, UnackedMessage.State state) {
-        if (delivery.state == UnackedMessage.State.IN_FLIGHT && !closed) {
-            consumerCrashTracker.removeLease(delivery.lease.clientId());
-        }
+    private void endLease(UnackedRange delivery, UnackedRange.State state) {
+        addToConsumer(delivery, -1);
         index.onExpired(delivery);
         delivery.state = state;
     }
 
-    private void untrack(UnackedMessage delivery) {
-        if (delivery.state == UnackedMessage.State.IN_FLIGHT && !closed) {
-            consumerCrashTracker.removeLease(delivery.lease.clientId());
-        } else if (delivery.state == UnackedMessage.State.AWAITING_RETRY) {
+    private void untrack(UnackedRange delivery) {
+        addToConsumer(delivery, -delivery.count());
+        if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
         }
         index.remove(delivery);
     }
 
-    void removeMessage(UnackedMessage delivery) {
+    void remove(UnackedRange delivery) {
         untrack(delivery);
-        delivery.queue.deliveries.remove(delivery.offset);
         delivery.queue.poisonMessageDetector.removeSuspect(delivery);
     }
 

@@ -18,41 +18,40 @@ final class PoisonMessageDetector {
     private static final int SUSPECT_FAILURES_MIN = 2;
 
     /** The suspect with the most failed attempts is the likeliest cause, so it is tested while the others wait. */
-    private static final Comparator<UnackedMessage> BY_SUSPICION = Comparator.comparingInt(
-                    (UnackedMessage delivery) -> delivery.lease.attempt())
+    private static final Comparator<UnackedRange> BY_SUSPICION = Comparator.comparingInt(
+                    (UnackedRange delivery) -> delivery.lease.attempt())
             .thenComparing(delivery -> -delivery.offset);
 
     private final ConsumerCrashTracker consumerCrashTracker;
-    private final Set<UnackedMessage> suspects = new HashSet<>();
+    private final Set<UnackedRange> suspects = new HashSet<>();
 
     PoisonMessageDetector(ConsumerCrashTracker consumerCrashTracker) {
         this.consumerCrashTracker = consumerCrashTracker;
     }
 
-    private static boolean isSuspect(UnackedMessage delivery) {
+    private static boolean isSuspect(UnackedRange delivery) {
         return delivery.failuresNotCountedAsAttempts >= SUSPECT_FAILURES_MIN;
     }
 
-    void onUncountedDeliveryFailure(UnackedMessage delivery) {
+    void onUncountedDeliveryFailure(UnackedRange delivery) {
         if (isSuspect(delivery)) {
             suspects.add(delivery);
         }
     }
 
-    void removeSuspect(UnackedMessage delivery) {
+    void removeSuspect(UnackedRange delivery) {
         if (isSuspect(delivery)) {
             suspects.remove(delivery);
         }
     }
 
     /** Empty if there is no suspect to redeliver, or if the consumer is still being tested with another one. */
-    Optional<UnackedMessage> nextSuspect(String clientId, LongPredicate wanted) {
+    Optional<UnackedRange> nextSuspect(String clientId, LongPredicate wanted) {
         if (suspects.isEmpty() || consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
             return Optional.empty();
         }
         return suspects.stream()
-                .filter(delivery ->
-                        delivery.state == UnackedMessage.State.AWAITING_RETRY && wanted.test(delivery.offset))
+                .filter(delivery -> delivery.state == UnackedRange.State.AWAITING_RETRY && wanted.test(delivery.offset))
                 .max(BY_SUSPICION);
     }
 
@@ -63,7 +62,7 @@ final class PoisonMessageDetector {
      *
      * @param chosen the suspected message that {@link #nextSuspect} selected for this consumer
      */
-    boolean mayDeliver(UnackedMessage delivery, String clientId, Optional<UnackedMessage> chosen) {
+    boolean mayDeliver(UnackedRange delivery, String clientId, Optional<UnackedRange> chosen) {
         if (!isSuspect(delivery)) {
             return true;
         }

@@ -56,11 +56,11 @@ public final class PushLeaseAdjuster {
         }
         leases.adjustForClockJump(nowMillis);
         long untilMillis = nowMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis();
-        Optional<UnackedMessage> known = leases.find(handle.queueId(), handle.offset())
+        Optional<UnackedRange> known = leases.find(handle.queueId(), handle.offset())
                 .filter(delivery -> delivery.lease.receiptHandleNonce() == handle.nonce());
         if (known.isPresent()) {
-            UnackedMessage delivery = known.get();
-            boolean inFlight = delivery.state == UnackedMessage.State.IN_FLIGHT
+            UnackedRange delivery = known.get();
+            boolean inFlight = delivery.state == UnackedRange.State.IN_FLIGHT
                     && !delivery.lease.clientId().isEmpty();
             if (inFlight) {
                 delivery.maybeUndelivered = false;
@@ -85,7 +85,7 @@ public final class PushLeaseAdjuster {
      */
     void markOldDeliveriesAsReceived() {
         long nowNanos = consumerCrashTracker.nanoTime();
-        index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed()
+        index.unexpiredRanges(known -> known.lease.isDeliveryUnconfirmed()
                         && nowNanos - known.leasedAtNanos >= LOST_DELIVERY_DETECTION_PERIOD.toNanos())
                 .forEach(known -> leases.lease(known, known.lease.withDeliveryConfirmed()));
     }
@@ -95,14 +95,14 @@ public final class PushLeaseAdjuster {
      * times exist only in memory, so the caller must save them before it discards the lease table.
      */
     Map<Long, Long> deliveryTimesByLeaseNonce() {
-        return index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed()).stream()
+        return index.unexpiredRanges(known -> known.lease.isDeliveryUnconfirmed()).stream()
                 .collect(Collectors.toMap(
                         known -> known.lease.receiptHandleNonce(), known -> known.leasedAtNanos, Math::max));
     }
 
     /** Restores the previous lease table's {@link #deliveryTimesByLeaseNonce} after a rebuild within the same Raft term. */
     void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
-        index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed())
+        index.unexpiredRanges(known -> known.lease.isDeliveryUnconfirmed())
                 .forEach(known -> known.leasedAtNanos =
                         nanosByNonce.getOrDefault(known.lease.receiptHandleNonce(), known.leasedAtNanos));
         markOldDeliveriesAsReceived();
@@ -120,7 +120,7 @@ public final class PushLeaseAdjuster {
             return false;
         }
         leases.adjustForClockJump(nowMillis);
-        index.unexpiredMessages(known -> known.lease.isDeliveryUnconfirmed()
+        index.unexpiredRanges(known -> known.lease.isDeliveryUnconfirmed()
                         && known.lease.clientId().equals(clientId))
                 .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
         return true;
@@ -132,7 +132,7 @@ public final class PushLeaseAdjuster {
      */
     public void shortenLeasesOfOmittedMessages(LeasedBatch.LeasedRange slice, long nowMillis) {
         leases.adjustForClockJump(nowMillis);
-        leases.messagesStillLeased(slice).stream()
+        leases.rangesStillLeased(slice).stream()
                 .filter(known -> known.lease.isDeliveryUnconfirmed())
                 .forEach(known -> shorten(known, nowMillis));
     }
@@ -146,8 +146,7 @@ public final class PushLeaseAdjuster {
      * @param graceEndMillis the earliest time at which a renewable lease may expire
      */
     void adjustPreviousTermLeases(long startMillis, long graceEndMillis) {
-        for (UnackedMessage known :
-                index.unexpiredMessages(message -> !consumerCrashTracker.isOfThisTerm(message.lease))) {
+        for (UnackedRange known : index.unexpiredRanges(message -> !consumerCrashTracker.isOfThisTerm(message.lease))) {
             if (known.lease.isDeliveryUnconfirmed()) {
                 shorten(known, startMillis);
             }
@@ -159,12 +158,12 @@ public final class PushLeaseAdjuster {
 
     /** Extends renewable leases when a test advances the clock, as their consumers would have done meanwhile. */
     void advanceTime(Duration time) {
-        index.unexpiredMessages(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
+        index.unexpiredRanges(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
                 .forEach(known -> leases.lease(
                         known, known.lease.withVisibleAt(known.lease.visibleAtMillis() + time.toMillis())));
     }
 
-    private void shorten(UnackedMessage delivery, long fromMillis) {
+    private void shorten(UnackedRange delivery, long fromMillis) {
         long untilMillis = fromMillis + SHORTENED_LEASE.toMillis();
         delivery.maybeUndelivered = true;
         if (delivery.lease.visibleAtMillis() > untilMillis) {

@@ -4,6 +4,7 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.QueueProgress;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -17,8 +18,10 @@ public final class QueueDeliveryState {
 
     public final GroupQueueKey key;
     final QueueProgress progress;
-    final NavigableMap<Long, UnackedMessage> deliveries = new TreeMap<>();
-    final NavigableMap<Long, UnackedMessage> redeliverable = new TreeMap<>();
+    /** By {@link UnackedRange#lastOffset}. */
+    final NavigableMap<Long, UnackedRange> deliveries = new TreeMap<>();
+
+    final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
 
     /** The offset that was last redelivered as a probe of {@link FailingConsumerBackoff}. */
     long lastRedeliveredBackoffProbeOffset = -1;
@@ -67,6 +70,12 @@ public final class QueueDeliveryState {
                         offset -> progress.isAcked(offset) || isDeferredByFilters(offset),
                         groupBytes))
                 : Optional.empty();
+    }
+
+    /** Returns the first range of delivered, unacknowledged messages that overlaps [from, end). */
+    Optional<UnackedRange> firstDelivery(long from, long end) {
+        Map.Entry<Long, UnackedRange> entry = from < end ? deliveries.ceilingEntry(from) : null;
+        return entry == null || entry.getValue().offset >= end ? Optional.empty() : Optional.of(entry.getValue());
     }
 
     /** A deferred message matches no connected consumer's filter, and does not block its message group. */

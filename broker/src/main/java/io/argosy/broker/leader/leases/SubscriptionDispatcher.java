@@ -125,7 +125,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Makes a failed message available for redelivery, or skips it if no member's filter matches it any more. */
     @Override
-    public void onRedeliverable(UnackedMessage delivery) {
+    public void onRedeliverable(UnackedRange delivery) {
         QueueDeliveryState queue = delivery.queue;
         long offset = delivery.offset;
         if (offset < queue.unmatchedSkippedUpToOffset) {
@@ -145,11 +145,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void dropMessagesSkippedByReset(QueueDeliveryState queue) {
         while (leases.isAckTrackingMemoryFull()) {
             long base = queue.progress.baseOffset();
-            UnackedMessage first = queue.deliveries.get(base);
-            if (first == null || !first.lease.isSkipped()) {
+            if (queue.progress.lease(base).filter(Lease::isSkipped).isEmpty()) {
                 return;
             }
-            leases.endStaleLease(first);
+            leases.endStaleLease(leases.find(queue.key.queueId(), base).orElseThrow());
         }
     }
 
@@ -294,7 +293,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void probeWithNewestMessage(QueueDeliveryState queue, LeaseRequest request, LeasedBatch batch) {
         FilterMatchOffsets matches = filters.matchesOf(queue, request.filter);
         OptionalLong newest;
-        if (queue.deliveries.containsKey(queue.newMessageBackoffProbeOffset)) {
+        if (queue.progress.lease(queue.newMessageBackoffProbeOffset).isPresent()) {
             newest = OptionalLong.empty();
         } else if (queue.fifoScheduler.isPresent()) {
             newest = queue.fifoScheduler
@@ -317,10 +316,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
             long first = queue.progress.nextOffset();
             long limit = Math.min(deliverableEndOffset(queue), first + room);
-            long end = first + 1;
-            while (end < limit && queue.progress.nextUndelivered(end) == end) {
-                end++;
-            }
+            long end = queue.progress.endOfUndelivered(first, limit);
             grantLease(queue, first, (int) (end - first), 1, request, batch);
         }
         deliveryLimitedByMemory |= queue.progress.nextOffset() < queue.endOffset;
@@ -347,10 +343,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     private void redeliverBackoffProbeMessage(
             QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
-        for (Map<Long, UnackedMessage> part : List.of(
+        for (Map<Long, UnackedRange> part : List.of(
                 queue.redeliverable.tailMap(queue.lastRedeliveredBackoffProbeOffset, false),
                 queue.redeliverable.headMap(queue.lastRedeliveredBackoffProbeOffset, true))) {
-            for (UnackedMessage delivery : part.values()) {
+            for (UnackedRange delivery : part.values()) {
                 if (wanted.test(delivery.offset)
                         && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, Optional.of(delivery))) {
                     queue.lastRedeliveredBackoffProbeOffset = delivery.offset;
@@ -363,11 +359,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
-        Optional<UnackedMessage> suspect = queue.poisonMessageDetector.nextSuspect(request.clientId, wanted);
-        for (Map.Entry<Long, UnackedMessage> next = queue.redeliverable.firstEntry();
+        Optional<UnackedRange> suspect = queue.poisonMessageDetector.nextSuspect(request.clientId, wanted);
+        for (Map.Entry<Long, UnackedRange> next = queue.redeliverable.firstEntry();
                 next != null && batch.messageCount() < request.messagesMax;
                 next = queue.redeliverable.higherEntry(next.getKey())) {
-            UnackedMessage delivery = next.getValue();
+            UnackedRange delivery = next.getValue();
             if (wanted.test(delivery.offset)
                     && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, suspect)) {
                 grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
@@ -442,7 +438,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
             int before = batch.messageCount();
             for (long offset : next.get().nextOffsets(request.onePerMessageGroup ? 1 : request.messagesMax - before)) {
-                Optional<UnackedMessage> known = Optional.ofNullable(queue.deliveries.get(offset));
+                Optional<UnackedRange> known = leases.find(queue.key.queueId(), offset);
                 boolean wanted = matching.isEmpty() || matching.get().matches(offset);
                 unwanted |= !wanted;
                 if (!wanted
@@ -574,11 +570,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Acknowledges a range of messages without delivering them, except those that a consumer is processing. */
     private void skip(QueueDeliveryState queue, long from, long to) {
         long first = from;
-        for (UnackedMessage delivery :
-                List.copyOf(queue.deliveries.subMap(from, to).values())) {
+        for (UnackedRange delivery : leases.findAll(queue, from, to)) {
             long offset = delivery.offset;
             if (queue.redeliverable.containsKey(offset)) {
-                leases.removeMessage(delivery);
+                leases.remove(delivery);
                 environment.onUnmatchedRedeliverySkipped(queue.key.queueId(), offset);
             } else {
                 skipRange(queue, first, offset);

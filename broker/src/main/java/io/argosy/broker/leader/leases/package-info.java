@@ -1,8 +1,8 @@
 /**
  * Tracks which consumer holds which message. The leader decides this in memory and then replicates its decisions.
  *
- * <p>{@link SubscriptionDispatcher} chooses the messages that a consumer receives. {@link LeaseTable} keeps a {@link UnackedMessage}
- * for each of them until the consumer group has finished with it. A delivery has these states:
+ * <p>{@link SubscriptionDispatcher} chooses the messages that a consumer receives. {@link LeaseTable} keeps them in
+ * {@link UnackedRange}s until the consumer group has finished with them. A delivery has these states:
  * <ul>
  *   <li>{@code IN_FLIGHT}: the message is leased, and invisible to other consumers until the lease expires.
  *   <li>{@code AWAITING_RETRY}: the lease has expired, and the message waits for redelivery.

@@ -24,11 +24,13 @@ final class AppliedQueue {
     private final NavigableSet<Long> storedLeaseBlocks = new TreeSet<>();
     private final Set<Long> dirtyAckChunks = new TreeSet<>();
     private final Set<Long> dirtyLeaseBlocks = new TreeSet<>();
+    private long storedBaseOffset = -1;
 
     AppliedQueue(StoredQueue key, QueueProgress progress) {
         this.key = key;
         this.progress = progress;
-        progress.leases().keySet().forEach(offset -> storedLeaseBlocks.add(leaseBlockOf(offset)));
+        progress.leaseRanges()
+                .forEach(range -> addRows(range.first(), range.end(), OFFSETS_PER_LEASE_BLOCK, storedLeaseBlocks));
         progress.acked().bitmapChunkNumbers().forEach(storedAckChunks::add);
     }
 
@@ -40,13 +42,13 @@ final class AppliedQueue {
         change.applyTo(progress);
         if (change instanceof ProgressChange.Acked acked) {
             long end = acked.firstOffset() + acked.count();
-            markDirty(acked.firstOffset(), end, AckedOffsets.OFFSETS_PER_CHUNK, dirtyAckChunks);
+            addRows(acked.firstOffset(), end, AckedOffsets.OFFSETS_PER_CHUNK, dirtyAckChunks);
             // Leases (records of in-flight messages) are stored in one row per block of offsets. An acknowledged
             // range may cover millions of offsets. So mark a block as changed only if it has a stored row.
             dirtyLeaseBlocks.addAll(
                     storedLeaseBlocks.subSet(leaseBlockOf(acked.firstOffset()), true, leaseBlockOf(end), true));
         } else if (change instanceof ProgressChange.Leased leased) {
-            markDirty(
+            addRows(
                     leased.firstOffset(),
                     leased.firstOffset() + leased.count(),
                     OFFSETS_PER_LEASE_BLOCK,
@@ -54,9 +56,9 @@ final class AppliedQueue {
         }
     }
 
-    private static void markDirty(long first, long end, int size, Set<Long> dirty) {
+    private static void addRows(long first, long end, int size, Set<Long> rows) {
         for (long number = first / size; number * size < end; number++) {
-            dirty.add(number);
+            rows.add(number);
         }
     }
 
@@ -73,8 +75,11 @@ final class AppliedQueue {
         }
         // Rewrite or delete all stored acknowledgement and lease rows up to the lowest unacknowledged offset.
         // Include the rows that contain that offset, because it may have advanced into the middle of a row.
-        dirtyAckChunks.addAll(storedAckChunks.headSet(baseChunk, true));
-        dirtyLeaseBlocks.addAll(storedLeaseBlocks.headSet(base / OFFSETS_PER_LEASE_BLOCK, true));
+        if (base != storedBaseOffset) {
+            storedBaseOffset = base;
+            dirtyAckChunks.addAll(storedAckChunks.headSet(baseChunk, true));
+            dirtyLeaseBlocks.addAll(storedLeaseBlocks.headSet(leaseBlockOf(base), true));
+        }
         for (long number : dirtyAckChunks) {
             Optional<long[]> words = progress.acked().bitmapChunk(number);
             if (words.isPresent()) {
@@ -86,7 +91,7 @@ final class AppliedQueue {
         }
         for (long number : dirtyLeaseBlocks) {
             long first = number * OFFSETS_PER_LEASE_BLOCK;
-            var leases = progress.leases(first, first + OFFSETS_PER_LEASE_BLOCK);
+            var leases = progress.leaseRanges(first, first + OFFSETS_PER_LEASE_BLOCK);
             if (!leases.isEmpty()) {
                 ConsumerProgressStore.putLeases(batch, key, number, leases);
                 storedLeaseBlocks.add(number);

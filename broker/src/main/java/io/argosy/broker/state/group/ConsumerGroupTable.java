@@ -645,11 +645,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private void releaseLeases(AppliedQueue queue, long atMillis, Predicate<Lease> selected) {
-        new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
+        queue.progress.leaseRanges().forEach(range -> {
+            Lease lease = range.lease();
             if (selected.test(lease)) {
                 Lease ended =
                         lease.isStaleAfterSeek() ? lease.withVisibleAt(atMillis) : lease.asReleased(false, atMillis);
-                queue.apply(new ProgressChange.Leased(offset, 1, ended));
+                queue.apply(new ProgressChange.Leased(range.first(), range.count(), ended));
                 dirtyQueues.add(queue);
             }
         });
@@ -769,7 +770,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             if (group.queuesByTopicId.containsKey(ref.topicId())) {
                 QueueProgress progress =
                         findQueue(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
-                progress.leases().values().forEach(lease -> clients.merge(lease.clientId(), 1L, Long::sum));
+                progress.leaseRanges()
+                        .forEach(leased -> clients.merge(leased.lease().clientId(), (long) leased.count(), Long::sum));
                 queues.add(
                         view(new StoredQueue(group.stored.groupId(), ref.topicId(), ref.queueId()), progress, range));
             }
@@ -785,7 +787,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 queue.queueId(),
                 base,
                 progress.acked().count(base, Long.MAX_VALUE),
-                progress.leases().size(),
+                progress.countLeases(0, Long.MAX_VALUE, lease -> true),
                 Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
                 progress.pullOffset(),
                 deletionCounts.deletedUnreadCount(queue, progress, readable.first),
@@ -797,24 +799,28 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         List<FailingMessageView> failing = new ArrayList<>();
         queuesOf(name)
                 .filter(queue -> topicVisible.test(queue.key.topicId()))
-                .forEach(queue -> queue.progress.leases().entrySet().stream()
-                        .filter(lease -> lease.getValue().attempt() > 1)
+                .forEach(queue -> queue.progress.leaseRanges().stream()
+                        .filter(range -> range.lease().attempt() > 1)
+                        .flatMap(range -> range.offsets()
+                                .mapToObj(offset -> new FailingMessageView(
+                                        queue.key.topicId(),
+                                        queue.key.queueId(),
+                                        offset,
+                                        range.lease().attempt(),
+                                        range.lease().visibleAtMillis())))
                         .limit(maxOfQueue)
-                        .forEach(lease -> failing.add(new FailingMessageView(
-                                queue.key.topicId(),
-                                queue.key.queueId(),
-                                lease.getKey(),
-                                lease.getValue().attempt(),
-                                lease.getValue().visibleAtMillis()))));
+                        .forEach(failing::add));
         return failing;
     }
 
     /** Counts the unacknowledged messages that were redelivered, or negatively acknowledged with a reason. */
     public synchronized long countFailingMessages(String name, int topicId) {
         return queuesOf(name, topicId).values().stream()
-                .flatMap(queue -> queue.progress.leases().values().stream())
-                .filter(lease -> lease.attempt() > 1 || !lease.failure().isEmpty())
-                .count();
+                .mapToLong(queue -> queue.progress.countLeases(
+                        0,
+                        Long.MAX_VALUE,
+                        lease -> lease.attempt() > 1 || !lease.failure().isEmpty()))
+                .sum();
     }
 
     /** A negatively acknowledged message that awaits redelivery, with the failure reason that its consumer gave. */
@@ -826,8 +832,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         queuesByTopicOf(name).entrySet().stream()
                 .filter(topic -> topicVisible.test(topic.getKey()) && ofTopic.test(topic.getKey()))
                 .flatMap(topic -> topic.getValue().values().stream())
-                .forEach(queue -> queue.progress.leases().values().stream()
-                        .filter(lease -> !lease.failure().isEmpty())
+                .forEach(queue -> queue.progress.leaseRanges().stream()
+                        .filter(range -> !range.lease().failure().isEmpty())
+                        .flatMap(range -> Collections.nCopies(range.count(), range.lease()).stream())
                         .limit(max - rejected.size())
                         .forEach(lease -> rejected.add(new NackedMessage(queue.key.topicId(), lease.failure()))));
         return rejected;

@@ -17,7 +17,6 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
@@ -272,7 +271,7 @@ final class ConsumerProgressStore {
         batch.deleteRange(Family.PROGRESS, key(queue, ACK_CHUNK_ROW, 0), key(queue, ACK_CHUNK_ROW, number));
     }
 
-    static void putLeases(StateStore.Batch batch, StoredQueue queue, long block, NavigableMap<Long, Lease> leases) {
+    static void putLeases(StateStore.Batch batch, StoredQueue queue, long block, List<LeaseRanges.Range> leases) {
         batch.put(Family.PROGRESS, key(queue, LEASES_ROW_TYPE, block), encodeLeases(leases));
     }
 
@@ -322,43 +321,28 @@ final class ConsumerProgressStore {
      * <p>Version 2 is written only if a lease has a failure reason. The reasons are then listed together with the
      * client ids, and each record ends with the index of its reason (varint).
      */
-    private static byte[] encodeLeases(NavigableMap<Long, Lease> leases) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 8 * leases.size());
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    private static byte[] encodeLeases(List<LeaseRanges.Range> leases) {
+        int estimatedBytes = 96 + 32 * leases.size();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(estimatedBytes);
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes, estimatedBytes);
         try {
             Map<String, Integer> texts = new LinkedHashMap<>();
             boolean failures = false;
-            for (Lease lease : leases.values()) {
+            for (LeaseRanges.Range range : leases) {
+                Lease lease = range.lease();
                 texts.putIfAbsent(lease.clientId(), texts.size());
                 failures |= !lease.failure().isEmpty();
             }
             if (failures) {
-                leases.values().forEach(lease -> texts.putIfAbsent(lease.failure(), texts.size()));
+                leases.forEach(range -> texts.putIfAbsent(range.lease().failure(), texts.size()));
             }
             out.write(failures ? VERSION_WITH_FAILURES : VERSION);
             out.writeUInt32NoTag(texts.size());
             for (String text : texts.keySet()) {
                 out.writeStringNoTag(text);
             }
-            long first = 0;
-            int count = 0;
-            Lease current = null;
-            for (Map.Entry<Long, Lease> entry : leases.entrySet()) {
-                if (current != null
-                        && entry.getKey() == first + count
-                        && entry.getValue().equals(current)) {
-                    count++;
-                    continue;
-                }
-                if (current != null) {
-                    writeLeaseRange(out, first, count, current, texts, failures);
-                }
-                first = entry.getKey();
-                count = 1;
-                current = entry.getValue();
-            }
-            if (current != null) {
-                writeLeaseRange(out, first, count, current, texts, failures);
+            for (LeaseRanges.Range range : leases) {
+                writeLeaseRange(out, range.first(), range.count(), range.lease(), texts, failures);
             }
             out.flush();
         } catch (IOException e) {
@@ -406,9 +390,7 @@ final class ConsumerProgressStore {
                         in.readFixed64(),
                         Lease.Kind.ofCode(in.readUInt32()),
                         version == VERSION_WITH_FAILURES ? texts.get(in.readUInt32()) : "");
-                for (long offset = first; offset < first + count; offset++) {
-                    progress.restoreLease(offset, lease);
-                }
+                progress.restoreLeases(first, first + count, lease);
             }
         } catch (IOException e) {
             throw new IllegalStateException("leases in the store are truncated", e);

@@ -167,8 +167,7 @@ public final class DeletionCounts {
     void beforeProgressChange(StoredQueue queue, QueueProgress progress, ProgressChange change) {
         boolean delivered = change instanceof ProgressChange.Leased
                 || (change instanceof ProgressChange.Acked acked
-                        && progress.leases(acked.firstOffset(), acked.firstOffset() + acked.count())
-                                        .size()
+                        && progress.countLeases(acked.firstOffset(), acked.firstOffset() + acked.count(), lease -> true)
                                 == acked.count());
         if (!delivered) {
             countUpToMinOffset(queue, progress);

@@ -1,10 +1,11 @@
 package io.argosy.broker.state.group;
 
-import java.util.Collections;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * One consumer group's progress in one queue. The applied state and the leader's not yet replicated view are both
@@ -23,7 +24,7 @@ public final class QueueProgress {
     private static final long NO_OFFSET = -1;
 
     private AckedOffsets acked;
-    private final NavigableMap<Long, Lease> leases;
+    private final LeaseRanges leases;
     private long nextOffset;
     private long pullOffset;
     private boolean hasStartOffset;
@@ -31,13 +32,13 @@ public final class QueueProgress {
 
     public QueueProgress() {
         acked = new AckedOffsets(0);
-        leases = new TreeMap<>();
+        leases = new LeaseRanges();
         pullOffset = NO_OFFSET;
     }
 
     public QueueProgress(QueueProgress source) {
         acked = new AckedOffsets(source.acked);
-        leases = new TreeMap<>(source.leases);
+        leases = new LeaseRanges(source.leases);
         nextOffset = source.nextOffset;
         pullOffset = source.pullOffset;
         hasStartOffset = source.hasStartOffset;
@@ -81,16 +82,38 @@ public final class QueueProgress {
     }
 
     public Optional<Lease> lease(long offset) {
-        return Optional.ofNullable(leases.get(offset));
+        return leases.rangeAt(offset).map(LeaseRanges.Range::lease);
     }
 
+    public boolean hasLeases() {
+        return !leases.isEmpty();
+    }
+
+    /** Returns a copy of the leases with one entry per message. {@link #leaseRanges()} is much cheaper. */
     public NavigableMap<Long, Lease> leases() {
-        return Collections.unmodifiableNavigableMap(leases);
+        NavigableMap<Long, Lease> byOffset = new TreeMap<>();
+        for (LeaseRanges.Range range : leaseRanges()) {
+            range.offsets().forEach(offset -> byOffset.put(offset, range.lease()));
+        }
+        return byOffset;
     }
 
-    /** Returns the leases of the offsets in [first, end). */
-    public NavigableMap<Long, Lease> leases(long first, long end) {
-        return Collections.unmodifiableNavigableMap(leases.subMap(first, true, end, false));
+    public List<LeaseRanges.Range> leaseRanges() {
+        return leaseRanges(0, Long.MAX_VALUE);
+    }
+
+    /** Returns a copy of the leases of the offsets in [first, end), as the longest possible ranges. */
+    List<LeaseRanges.Range> leaseRanges(long first, long end) {
+        return leases.within(first, end);
+    }
+
+    /** Counts the offsets in [first, end) that have a selected lease. */
+    public int countLeases(long first, long end, Predicate<Lease> selected) {
+        int count = 0;
+        for (LeaseRanges.Range range : leaseRanges(first, end)) {
+            count += selected.test(range.lease()) ? range.count() : 0;
+        }
+        return count;
     }
 
     public OptionalLong pullOffset() {
@@ -135,7 +158,7 @@ public final class QueueProgress {
     boolean hasProgressFrom(long first) {
         return firstUnreadOffset() > first
                 || acked.count(first, Long.MAX_VALUE) > 0
-                || !leases.tailMap(first, true).isEmpty();
+                || leases.nextLeased(first) != Long.MAX_VALUE;
     }
 
     /** Counts the messages in [from, end) that are not acknowledged, skipped or committed, even if in flight. */
@@ -144,9 +167,7 @@ public final class QueueProgress {
         if (first >= end) {
             return 0;
         }
-        long skipped =
-                leases(first, end).values().stream().filter(Lease::isSkipped).count();
-        return end - first - acked.count(first, end) - skipped;
+        return end - first - acked.count(first, end) - countLeases(first, end, Lease::isSkipped);
     }
 
     /** Returns the lowest offset at or above the given one that is neither acknowledged nor leased. */
@@ -154,11 +175,23 @@ public final class QueueProgress {
         long offset = Math.max(from, nextOffset);
         while (true) {
             long candidate = acked.nextUnacked(offset);
-            if (!leases.containsKey(candidate)) {
+            Optional<LeaseRanges.Range> leased = leases.rangeAt(candidate);
+            if (leased.isEmpty()) {
                 return candidate;
             }
-            offset = candidate + 1;
+            offset = leased.get().end();
         }
+    }
+
+    /** Returns the end of the consecutive undelivered offsets that begin at {@code first}, at most {@code limit}. */
+    public long endOfUndelivered(long first, long limit) {
+        return Math.min(leases.nextLeased(first), endOfUnacked(first, limit));
+    }
+
+    private long endOfUnacked(long first, long limit) {
+        return limit == first + 1
+                ? limit
+                : Math.min(limit, acked.nextAcked(first).orElse(limit));
     }
 
     void initStartOffset(long base) {
@@ -169,25 +202,24 @@ public final class QueueProgress {
     }
 
     public void lease(long first, long end, Lease lease) {
-        for (long offset = first; offset < end; offset++) {
-            if (!acked.contains(offset)) {
-                leases.put(offset, lease);
-            }
+        long from = acked.nextUnacked(first);
+        while (from < end) {
+            long to = endOfUnacked(from, end);
+            leases.put(from, to, lease);
+            from = to == end ? end : acked.nextUnacked(to);
         }
         advanceNextOffset(first);
     }
 
     void ack(long first, long end) {
-        if (!leases.isEmpty()) {
-            leases.subMap(first, true, end, false).clear();
-        }
+        leases.remove(first, end);
         acked.add(first, end);
         advanceNextOffset(first);
     }
 
     void advanceBaseOffset(long offset) {
         if (offset > acked.baseOffset()) {
-            leases.headMap(offset, false).clear();
+            leases.remove(0, offset);
             acked.advanceBaseOffset(offset);
             nextOffset = nextUndelivered(acked.baseOffset());
         }
@@ -220,8 +252,8 @@ public final class QueueProgress {
         nextOffset = base;
     }
 
-    void restoreLease(long offset, Lease lease) {
-        leases.put(offset, lease);
+    void restoreLeases(long first, long end, Lease lease) {
+        leases.put(first, end, lease);
     }
 
     /** Recomputes the lowest offset that is neither acknowledged nor leased. Call this after loading both. */
@@ -259,6 +291,6 @@ public final class QueueProgress {
             text.append(first.getAsLong()).append('-').append(end - 1).append(',');
             first = acked.nextAcked(end);
         }
-        return text.append(" leases=").append(leases).toString();
+        return text.append(" leases=").append(leaseRanges()).toString();
     }
 }

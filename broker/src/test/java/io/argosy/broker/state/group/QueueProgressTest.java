@@ -65,6 +65,24 @@ class QueueProgressTest {
         assertThat(progress.leases()).containsOnlyKeys(4L, 6L);
     }
 
+    /** Stored rows are made of these ranges, and must not depend on the order of changes or on restarts. */
+    @Test
+    void leaseRangesJoinEqualNeighborsAndEndAtTheRequestedOffsets() {
+        QueueProgress progress = new QueueProgress();
+        Lease renewed = LEASE.renewed(2000);
+        progress.lease(0, 300, LEASE);
+        progress.lease(11, 12, renewed);
+        progress.lease(10, 11, renewed);
+        progress.ack(20, 21);
+
+        assertThat(progress.leaseRanges(5, 256))
+                .containsExactly(
+                        new LeaseRanges.Range(5, 10, LEASE),
+                        new LeaseRanges.Range(10, 12, renewed),
+                        new LeaseRanges.Range(12, 20, LEASE),
+                        new LeaseRanges.Range(21, 256, LEASE));
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
     void agreesWithTheNaiveModelAfterEveryRandomChange(long seed) {
@@ -82,8 +100,9 @@ class QueueProgressTest {
                     naive.advanceBaseOffset(first);
                 }
                 case 1, 2, 3, 4 -> {
-                    progress.lease(first, first + count, LEASE);
-                    naive.lease(first, first + count);
+                    Lease lease = LEASE.withVisibleAt(step % 3);
+                    progress.lease(first, first + count, lease);
+                    naive.lease(first, first + count, lease);
                 }
                 case 5, 6 -> {
                     progress.ack(naive.baseOffset, naive.baseOffset + count);
@@ -98,10 +117,10 @@ class QueueProgressTest {
             assertThat(progress.nextOffset()).isEqualTo(naive.nextDeliverableOffset());
             long probe = Math.max(0, naive.baseOffset - 50) + random.nextInt(2 * range);
             assertThat(progress.isAcked(probe)).isEqualTo(naive.isAcked(probe));
-            assertThat(progress.lease(probe).isPresent()).isEqualTo(naive.leases.containsKey(probe));
+            assertThat(progress.lease(probe).orElse(null)).isEqualTo(naive.leases.get(probe));
         }
         assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(naive.ackedOffsets.size());
-        assertThat(progress.leases().keySet()).isEqualTo(naive.leases.keySet());
+        assertThat(progress.leases()).isEqualTo(naive.leases);
         assertThat(new QueueProgress(progress)).isEqualTo(progress);
     }
 
@@ -119,10 +138,10 @@ class QueueProgressTest {
             }
         }
 
-        void lease(long first, long end) {
+        void lease(long first, long end, Lease lease) {
             for (long offset = first; offset < end; offset++) {
                 if (!isAcked(offset)) {
-                    leases.put(offset, LEASE);
+                    leases.put(offset, lease);
                 }
             }
         }

@@ -3,10 +3,13 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.state.group.Lease;
 
 /**
- * The leader's state of one message that was delivered to a consumer group and is not acknowledged. The package
+ * The leader's state of consecutive messages that were delivered together and are not acknowledged. The package
  * documentation lists the state transitions. Used on the event loop only.
+ *
+ * <p>A range is split when its messages begin to differ, and ranges are never joined. Failures are handled one message
+ * at a time, so a range that is not {@code IN_FLIGHT}, or is a suspected poison message, has exactly one message.
  */
-final class UnackedMessage {
+final class UnackedRange {
 
     enum State {
         /** The message is leased, and invisible to other consumers until the lease expires. */
@@ -18,7 +21,11 @@ final class UnackedMessage {
     }
 
     final QueueDeliveryState queue;
-    final long offset;
+    /** The first offset. It rises when the beginning of the range is acknowledged or split off. */
+    long offset;
+    /** Never changes, so the indexes use it as their key. */
+    final long lastOffset;
+
     Lease lease;
     State state = State.IN_FLIGHT;
     /** Of the last attempt. Not replicated: a new leader assumes a nack given an error text, else a timeout. */
@@ -36,10 +43,30 @@ final class UnackedMessage {
     /** Failures that were not the message's fault, such as a lost response. Exempt from the attempt limit. */
     int failuresNotCountedAsAttempts;
 
-    UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {
+    UnackedRange(QueueDeliveryState queue, long offset, long end, Lease lease) {
         this.queue = queue;
         this.offset = offset;
+        this.lastOffset = end - 1;
         this.lease = lease;
         this.failureKind = lease.failure().isEmpty() ? DeliveryFailureKind.ACK_TIMEOUT : DeliveryFailureKind.NACKED;
+    }
+
+    long endOffset() {
+        return lastOffset + 1;
+    }
+
+    int count() {
+        return (int) (endOffset() - offset);
+    }
+
+    /** Moves the messages below the offset to a new range with the same state, and returns that range. */
+    UnackedRange splitBelow(long end) {
+        UnackedRange lower = new UnackedRange(queue, offset, end, lease);
+        lower.failureKind = failureKind;
+        lower.maybeUndelivered = maybeUndelivered;
+        lower.leasedAtNanos = leasedAtNanos;
+        lower.resendCount = resendCount;
+        offset = end;
+        return lower;
     }
 }
