@@ -130,6 +130,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final EventLoop loop;
     private final ProgressReplicator replicator;
     private final LeaderSubscriptions term;
+    private final DeliveryLeadershipCheck leadershipCheck;
     private final ReceiveAndAckService receiveService;
     private final DeadLetterMover deadLetters;
     private final PullService pulls;
@@ -194,6 +195,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         this.deadLetters = new DeadLetterMover(leases, term, retry.dlqRetention());
 
         this.pulls = new PullService(this);
+        this.leadershipCheck =
+                new DeliveryLeadershipCheck(dependencies.proposer().proposals(), term, loop);
         this.receiveService = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
         term.setStoppedServingListener(pulls::onTermEnded);
         LeadershipView leadership = dependencies.leadership();
@@ -642,7 +645,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             return;
         }
         loop.execute(() -> {
-            term.onAppended(topicId, queueId, maxOffset);
+            leadershipCheck.deliverNewMessages(topicId, queueId, maxOffset);
             pulls.onAppended(topicId, queueId, maxOffset);
         });
     }
@@ -712,6 +715,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     ProgressReplicator replicator() {
         return replicator;
+    }
+
+    DeliveryLeadershipCheck leadershipCheck() {
+        return leadershipCheck;
     }
 
     LeaderSubscriptions term() {

@@ -77,6 +77,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private final long receiveAttemptKey;
     private final long pollUntilNanos;
+    private final long lastProposalAtArrival;
     private final String clientId;
     private final MessageFilter filter;
     private final CallContext context;
@@ -96,6 +97,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             Completion<List<DeliveredMessage>> completion) {
         ConsumeValidator.requireClientId(context);
         this.consumeService = consumeService;
+        this.lastProposalAtArrival = consumeService.leadershipCheck().lastProposal();
         this.context = context;
         this.completion = completion;
         this.memory = consumeService.responseMemory(context);
@@ -377,7 +379,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             deliverAfterLeasesCommit(delivery);
             return;
         }
-        CompletableFuture<Void> confirmed = consumeService.term().leadershipConfirmation();
+        CompletableFuture<Void> confirmed = consumeService.leadershipCheck().confirm(delivery, lastProposalAtArrival);
         workers().execute(() -> loadAndRespond(delivery, confirmed));
     }
 

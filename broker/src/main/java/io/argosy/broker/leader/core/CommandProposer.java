@@ -19,7 +19,12 @@ import java.util.function.Function;
  * Proposes the leader's commands to the Raft log. The caller receives the state machine's result for the command, or
  * the reason why the command was not applied.
  */
-public record CommandProposer(RaftNode raft, CommandProposer.Results results, BackupFence fence) {
+public record CommandProposer(
+        RaftNode raft, CommandProposer.Results results, BackupFence fence, ProposalTracker proposals) {
+
+    public CommandProposer(RaftNode raft, Results results, BackupFence fence) {
+        this(raft, results, fence, new ProposalTracker());
+    }
 
     /** Creates a proposer without a {@link BackupFence}, which accepts commands even during a standby takeover. */
     public CommandProposer(RaftNode raft, Results results) {
@@ -130,12 +135,12 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
         int crc = LogEntry.crcOf(payload);
         boolean exempt = BackupFence.isExempt(Command.kindOf(payload));
         if (fence.admitProposal()) {
-            raft.propose(payload, crc, result -> {
+            raft.propose(payload, crc, proposals.track(result -> {
                 fence.finishProposal();
                 // The cluster that has taken over meanwhile may lack this entry, so it must not be acknowledged.
                 boolean takenOver = !exempt && fence.mode() == BackupState.Mode.TAKEN_OVER;
                 listener.accept(takenOver ? new Outcome.Unknown<>() : outcome(result, type));
-            });
+            }));
         } else if (exempt) {
             raft.propose(payload, crc, result -> listener.accept(outcome(result, type)));
         } else {

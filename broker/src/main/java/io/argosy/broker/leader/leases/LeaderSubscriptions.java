@@ -310,6 +310,11 @@ public final class LeaderSubscriptions {
         }
     }
 
+    /** Returns the Raft term in which new leases are granted. */
+    public long raftTerm() {
+        return term;
+    }
+
     /** Returns a new lease ID. It is unique across replicas, because its upper half is the leader's Raft term. */
     public long nextUniqueLeaseNonce() {
         return term << 32 | (++nonceCounter & 0xffff_ffffL);

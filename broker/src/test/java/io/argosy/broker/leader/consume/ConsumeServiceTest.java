@@ -17,6 +17,7 @@ import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.LeaseTable;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.protocol.rocketmq.LeaseHandlers;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
@@ -480,6 +481,74 @@ class ConsumeServiceTest {
         f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void commitThatWakesAReceiveReplacesTheQuorumRoundEvenIfItsProposalCompletesLater() {
+        Sink received = f.call("c1", receiveRequest("g"));
+        int rounds = f.raft.readCount();
+        proposeWithoutCommit();
+        f.publish(0, 1);
+        assertThat(received.hasResponse()).isFalse();
+
+        commitProposals();
+
+        assertThat(received.ids()).containsExactly("M0-0");
+        assertThat(f.raft.readCount()).isEqualTo(rounds);
+    }
+
+    @Test
+    void entryProposedBeforeAReceiveDoesNotReplaceTheQuorumRound() {
+        f.call("c1", receiveRequest("g").setBatchSize(1));
+        f.publish(0, 1);
+        commitProposals();
+        proposeWithoutCommit();
+        Sink received = f.call("c1", receiveRequest("g"));
+        commitProposals();
+        f.raft.setReadsPaused(true);
+
+        f.publish(0, 1);
+
+        assertThat(received.hasResponse()).isFalse();
+        f.raft.failReads();
+        f.loop.runUntilIdle();
+        assertThat(received.notLeader).isTrue();
+    }
+
+    @Test
+    void receiveFallsBackToTheQuorumRoundIfALaterProposalDoesNotCommit() {
+        Sink received = f.call("c1", receiveRequest("g"));
+        proposeWithoutCommit();
+
+        f.publish(0, 1);
+        f.loop.advance(java.time.Duration.ofMillis(1));
+
+        assertThat(received.ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void commitOfALaterTermDoesNotConfirmALease() {
+        Sink received = f.call("c1", receiveRequest("g"));
+        proposeWithoutCommit();
+        f.publish(0, 1);
+
+        f.raft.becomeLeader(3, true);
+        commitProposals();
+
+        assertThat(received.notLeader).isTrue();
+    }
+
+    private void proposeWithoutCommit() {
+        f.raft.mode(SingleReplicaLog.Mode.HOLD);
+        f.consumeService
+                .dependencies()
+                .proposer()
+                .propose(new UpdateConsumerProgress(1, List.of(), List.of()), outcome -> {});
+    }
+
+    private void commitProposals() {
+        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.loop.advance(java.time.Duration.ofMillis(100));
     }
 
     @Test

@@ -166,6 +166,11 @@ public final class HistoryChecker {
         deliveryChecker.onResponseSent(now, reader, handles, leaseMillis);
     }
 
+    /** A replica sends a message, although another leader had replaced it when the request arrived. */
+    public void onSentByDeposedLeader(String reader, String id) {
+        throw new RuleViolation(Rule.DEPOSED, id, "a deposed leader sends " + id + " to " + reader);
+    }
+
     /** The network or a relay drops a response with these messages, and the connection stays open. */
     public void onResponseDropped(String reader, Set<String> ids) {
         ids.forEach(id -> addTraceLine("the response with " + id + " to " + reader + " is dropped", id));

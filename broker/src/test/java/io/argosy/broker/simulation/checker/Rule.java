@@ -92,6 +92,7 @@ public enum Rule {
     LATE_ACK(
             "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
             "A late acknowledgement from a push consumer is accepted unless the offsets were reset."),
+    DEPOSED("concepts/guarantees.md#failover", "A leader that was deposed before a request arrived delivers nothing."),
     BACKUP_PREFIX(
             "concepts/guarantees.md#backup",
             "A backup contains exactly the committed log entries, in order, apart from its gaps."),

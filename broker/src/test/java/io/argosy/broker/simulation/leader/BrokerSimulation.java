@@ -549,6 +549,15 @@ final class BrokerSimulation {
         });
     }
 
+    /** The leader commits a message, is cut off, and applies the message just before it steps down. */
+    void deposeLeaderBeforeApply(SentMessage message, SplittableRandom random) {
+        leaderMachine().ifPresent(machine -> {
+            machine.stallApplyFor(1_400 * VirtualTime.MILLI);
+            producer(message.producer()).send(List.of(message), Producer.FollowUp.NOTHING);
+            time.schedule(20 * VirtualTime.MILLI, () -> isolate(machine, random));
+        });
+    }
+
     void pause(Machine machine, SplittableRandom random) {
         checker().recordEvent("replica " + machine.id() + " stands still" + (isLeader(machine) ? ", the leader" : ""));
         checker().onLeaderPossiblyLost();

@@ -178,7 +178,7 @@ abstract class ClientProcess {
     void onResponseArrived(Object response) {}
 
     /** A leader has sent a response to the request. */
-    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {}
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, boolean leaderWasDeposed) {}
 
     /** A response is dropped, and the connection stays open. */
     void onResponseDropped(List<?> responses) {}
@@ -204,8 +204,8 @@ abstract class ClientProcess {
             }
 
             @Override
-            public void onSent(List<ByteString> responses, boolean connectionIsOpen) {
-                onResponseSent(request, parseAll(responses), connectionIsOpen);
+            public void onSent(List<ByteString> responses, boolean connectionIsOpen, boolean leaderWasDeposed) {
+                onResponseSent(request, parseAll(responses), connectionIsOpen, leaderWasDeposed);
             }
 
             @Override

@@ -26,7 +26,7 @@ final class Connection {
 
     interface ResponseListener {
         /** A leader has sent the response. It may never arrive. */
-        void onSent(List<ByteString> responses, boolean connectionIsOpen);
+        void onSent(List<ByteString> responses, boolean connectionIsOpen, boolean leaderWasDeposed);
 
         void onResponse(List<ByteString> responses);
 
@@ -205,6 +205,7 @@ final class Connection {
                 sink.notLeader();
                 return;
             }
+            sink.termAtArrival = simulation.group().term();
             leader.handlerFor(call.method)
                     .handle(
                             new CallContext(
@@ -286,6 +287,8 @@ final class Connection {
         private final int attempt;
         private final BrokerProcess leader;
         private final List<ByteString> responses = new ArrayList<>();
+        /** The term of the broker group when the request reached the leader. */
+        private long termAtArrival;
 
         Sink(Call call, int attempt, BrokerProcess leader) {
             this.call = call;
@@ -310,7 +313,7 @@ final class Connection {
 
         @Override
         public void complete() {
-            call.response.onSent(responses, open);
+            call.response.onSent(responses, open, leader.log().lastTermAsLeader() < termAtArrival);
             long back = leader == broker ? 0 : simulation.group().networkDelayNanos();
             broker.runAfter(back, () -> {
                 boolean arrives = leader == broker

@@ -177,6 +177,10 @@ final class GroupLog {
         return leader.filter(newest -> newest == log).isPresent();
     }
 
+    long term() {
+        return term;
+    }
+
     long lastIndex() {
         return entries.size();
     }

@@ -23,6 +23,7 @@ final class Machine implements InstantSource {
     private long pausedUntilNanos;
     private long logFullUntilNanos;
     private long slowUntilNanos;
+    private long applyStalledUntilNanos;
     private boolean isolated;
 
     Machine(BrokerSimulation simulation, int number, SplittableRandom random) {
@@ -102,7 +103,15 @@ final class Machine implements InstantSource {
         simulation.checker().allowConsumerDelay(nanos / VirtualTime.MILLI);
     }
 
+    void stallApplyFor(long nanos) {
+        applyStalledUntilNanos = simulation.time().nanos() + nanos;
+        simulation.checker().allowConsumerDelay(nanos / VirtualTime.MILLI);
+    }
+
     long applyDelayNanos(SplittableRandom random) {
+        if (applyStalledUntilNanos > simulation.time().nanos()) {
+            return applyStalledUntilNanos - simulation.time().nanos();
+        }
         return slowUntilNanos > simulation.time().nanos()
                 ? random.nextLong(800 * VirtualTime.MILLI)
                 : 20_000 + random.nextLong(VirtualTime.MILLI);

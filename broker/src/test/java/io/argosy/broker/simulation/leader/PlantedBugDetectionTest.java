@@ -45,6 +45,13 @@ class PlantedBugDetectionTest {
     static List<Fault> faults() {
         return List.of(
                 new Fault(
+                        Rule.DEPOSED,
+                        "an entry that is appended before a request and applied after it confirms the leadership",
+                        "leader/core/ProposalTracker.java",
+                        "new Commit(number,",
+                        "new Commit(lastNumber.incrementAndGet(),",
+                        1_344_002),
+                new Fault(
                         Rule.BACKUP_PREFIX,
                         "entries of earlier leaders are archived with the term of the writer",
                         "leader/backup/ChunkReader.java",

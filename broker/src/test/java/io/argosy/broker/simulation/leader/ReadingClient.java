@@ -174,7 +174,10 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, boolean leaderWasDeposed) {
+        if (leaderWasDeposed) {
+            messages(responses).forEach(message -> simulation.checker().onSentByDeposedLeader(name, idOf(message)));
+        }
         if (request instanceof ReceiveMessageRequest receive) {
             long leaseMillis =
                     leaseMillisMax(receive.getMessageQueue().getTopic().getName());

@@ -56,6 +56,7 @@ final class ReplicaLog implements RaftNode {
 
     private RaftRole role = RaftRole.FOLLOWER;
     private long term;
+    private long lastTermAsLeader;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
     private long appliedIndex;
@@ -105,6 +106,10 @@ final class ReplicaLog implements RaftNode {
         return term;
     }
 
+    long lastTermAsLeader() {
+        return lastTermAsLeader;
+    }
+
     long appliedIndex() {
         return appliedIndex;
     }
@@ -114,6 +119,7 @@ final class ReplicaLog implements RaftNode {
     void becomeLeader(long newTerm) {
         failReads();
         term = newTerm;
+        lastTermAsLeader = newTerm;
         role = RaftRole.LEADER;
         leader = Optional.of(machine().id());
         noContactSinceNanos = -1;

@@ -312,6 +312,9 @@ record Script(
                         "the feature level rises",
                         (simulation, random) -> simulation.raiseFeatureLevel());
             }
+            if (scenario == Scenario.STALE_LEADER && random.nextBoolean()) {
+                addDeposedLeaderSteps();
+            }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention =
                     scenario == Scenario.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
@@ -486,6 +489,26 @@ record Script(
                     randomTime(),
                     "the leader proposes an unchecked trim",
                     (simulation, random) -> simulation.proposeUnsafeTrim());
+        }
+
+        /** A consumer of an empty topic may reach the deposed leader before that applies the topic's first message. */
+        private void addDeposedLeaderSteps() {
+            topics.add(new TopicPlan("t2", false, 1, true));
+            addGroup("g2", 3, false);
+            long atMillis = randomTime();
+            SentMessage message = new SentMessage("m" + ++messageCount, "P2", "t2", "", "", 0, false);
+            addStep(
+                    atMillis,
+                    "the leader is deposed before it applies " + message.id(),
+                    (simulation, random) -> simulation.deposeLeaderBeforeApply(message, random));
+            addStep(
+                    atMillis + 500,
+                    "D1 begins",
+                    (simulation, random) -> simulation.startConsumer(
+                            "D1",
+                            (name, own) ->
+                                    new SimpleConsumer(simulation, name, "g2", java.util.Map.of("t2", "*"), 1, 1, own),
+                            random));
         }
 
         private void addClientFaults(String name, long atMillis) {
