@@ -13,10 +13,10 @@ import java.util.List;
 public interface ReceiveAndAckApi {
 
     /** Leases at least one message, or fails with {@code MESSAGE_NOT_FOUND} if none becomes available in time. */
-    void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion);
+    void receive(CallContext context, ReceiveRequest request, Completion<Delivery> completion);
 
-    /** Acknowledges messages. The result has the list positions of the receipt handles that were invalid. */
-    void ack(CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
+    /** Acknowledges messages. The result has the list positions of the ranges with an invalid receipt handle. */
+    void ack(CallContext context, GroupTopic source, List<AckRange> ranges, Completion<BitSet> completion);
 
     /** Extends leases. The result has the list positions of the receipt handles whose lease has already ended. */
     void renewLeases(
@@ -30,6 +30,9 @@ public interface ReceiveAndAckApi {
 
     /** Moves a received message to the consumer group's dead-letter queue, even if its lease has ended. */
     void deadLetter(CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion);
+
+    /** Consecutive messages of one {@link Delivery.Range}, with the receipt handle of the first. */
+    record AckRange(String receiptHandle, int count) {}
 
     /** A topic and the consumer group that consumes it. */
     record GroupTopic(String group, String topic) {}
@@ -58,6 +61,7 @@ public interface ReceiveAndAckApi {
      * out.
      *
      * @param messagesMax the maximum number of messages to return; the broker may lower it
+     * @param batchBytesMax the size limit of a consumer that accepts whole batches; 0 for single messages
      * @param waitMax how long to wait for a message; the broker may shorten it
      * @param invisibleDuration how long the messages stay hidden; applies only to {@link LeaseMode#TIMED}
      * @param attemptId an ID for retries, which may be empty. If a response is lost, a retry with the same ID gets the
@@ -67,6 +71,7 @@ public interface ReceiveAndAckApi {
             GroupTopic source,
             RawFilterExpression filter,
             int messagesMax,
+            int batchBytesMax,
             Duration waitMax,
             LeaseMode mode,
             Duration invisibleDuration,

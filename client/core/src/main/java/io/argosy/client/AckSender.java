@@ -1,21 +1,21 @@
 package io.argosy.client;
 
-import io.argosy.client.LeaseRenewer.Lease;
-import io.argosy.client.ReceiveAndAckRpcs.MessageHandle;
+import io.argosy.client.LeasedRange.Slice;
 import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -24,28 +24,38 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends a push consumer's acknowledgements and negative acknowledgements, and retries each until the broker confirms
  * it. Until then the consumer keeps renewing the message's lease, so that the message is not redelivered.
- * Acknowledgements that arrive while a request is in flight are batched into the next request. Thread-safe: listener
- * threads and network threads both call this class.
+ * Acknowledgements are collected into ranges while requests are in flight, and for {@link #LINGER_MILLIS} unless the
+ * broker waits for them. Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class AckSender {
 
     private static final Logger log = LoggerFactory.getLogger(AckSender.class);
 
-    private static final int ACKS_PER_REQUEST_MAX = 512;
+    /** Each request costs an fsync on every replica, which delays sends. */
+    static final long LINGER_MILLIS = 20;
+
+    /** The broker commits one request while it collects the next. */
+    private static final int REQUESTS_IN_FLIGHT_MAX = 2;
+
+    private static final int RANGES_PER_REQUEST_MAX = 512;
     private static final long RETRY_BACKOFF_MILLIS_MIN = 250;
     private static final long RETRY_BACKOFF_MILLIS_MAX = 8_000;
 
     private static final class AckQueue {
-        final Deque<Lease> pendingAcks = new ArrayDeque<>();
-        boolean inFlight;
+        /** The indexes of the messages to acknowledge. */
+        final Map<LeasedRange, BitSet> pending = new LinkedHashMap<>();
+
+        int requestsInFlight;
+        boolean lingering;
+        boolean due;
     }
 
     private final ClusterLink link;
     private final ReceiveAndAckRpcs rpcs;
     private final LeaseRenewer leases;
     private final BooleanSupplier closed;
-    private final Map<TopicLocation, AckQueue> ackQueues = new HashMap<>();
+    private final Map<TopicLocation, AckQueue> ackQueues = new ConcurrentHashMap<>();
     private int outstandingAckCount;
     private CompletableFuture<Void> allAcksCompleted = CompletableFuture.completedFuture(null);
 
@@ -61,16 +71,33 @@ final class AckSender {
         this.closed = closed;
     }
 
-    void ack(Lease lease) {
-        List<Lease> batch;
-        AckQueue lane;
+    void ack(ReceivedMessage message) {
+        LeasedRange range = message.lease();
+        AckQueue queue = ackQueues.computeIfAbsent(range.location(), location -> new AckQueue());
+        boolean lingering;
         synchronized (this) {
             incrementOutstanding();
-            lane = ackQueues.computeIfAbsent(lease.handle.location(), location -> new AckQueue());
-            lane.pendingAcks.add(lease);
-            batch = takeBatch(lane);
+            queue.pending.computeIfAbsent(range, first -> new BitSet()).set(range.indexOf(message));
+            if (!range.ackPromptly && !queue.lingering) {
+                queue.lingering = link.trySchedule(LINGER_MILLIS, () -> endLinger(queue));
+            }
+            lingering = queue.lingering;
         }
-        send(lane, batch);
+        if (range.ackPromptly || !lingering) {
+            send(queue, true);
+        }
+    }
+
+    private void endLinger(AckQueue queue) {
+        synchronized (this) {
+            queue.lingering = false;
+        }
+        send(queue, true);
+    }
+
+    /** Sends the collected acknowledgements without further delay. */
+    void flush() {
+        ackQueues.values().forEach(queue -> send(queue, true));
     }
 
     /**
@@ -78,9 +105,10 @@ final class AckSender {
      *
      * @param reason a description of the processing failure, which is sent to the broker
      */
-    void nack(Lease lease, Duration delay, String reason) {
+    void nack(Slice lease, Duration delay, String reason) {
         incrementOutstanding();
-        callWithRetry(() -> rpcs.changeInvisibleDuration(lease.handle, delay, reason), () -> {
+        flush(); // If the broker saw only the failures, the consumer group would back off.
+        callWithRetry(() -> rpcs.changeInvisibleDuration(lease.handle(), delay, reason), () -> {
             leases.release(lease);
             decrementOutstanding(1);
         });
@@ -104,32 +132,44 @@ final class AckSender {
         return allAcksCompleted;
     }
 
-    private List<Lease> takeBatch(AckQueue lane) {
-        if (lane.inFlight || lane.pendingAcks.isEmpty()) {
+    private synchronized List<Slice> takeRequest(AckQueue queue, boolean due) {
+        queue.due = (queue.due || due) && !queue.pending.isEmpty();
+        if (!queue.due || queue.requestsInFlight == REQUESTS_IN_FLIGHT_MAX) {
             return List.of();
         }
-        lane.inFlight = true;
-        List<Lease> batch = new ArrayList<>(Math.min(ACKS_PER_REQUEST_MAX, lane.pendingAcks.size()));
-        while (!lane.pendingAcks.isEmpty() && batch.size() < ACKS_PER_REQUEST_MAX) {
-            batch.add(lane.pendingAcks.remove());
+        queue.requestsInFlight++;
+        List<Slice> slices = new ArrayList<>();
+        int space = RangeDelivery.ACK_MESSAGES_MAX;
+        while (queue.due && space > 0 && slices.size() < RANGES_PER_REQUEST_MAX) {
+            Map.Entry<LeasedRange, BitSet> oldest =
+                    queue.pending.entrySet().iterator().next();
+            BitSet indexes = oldest.getValue();
+            int from = indexes.nextSetBit(0);
+            int to = Math.min(indexes.nextClearBit(from), from + space);
+            slices.add(new Slice(oldest.getKey(), from, to));
+            space -= to - from;
+            indexes.clear(from, to);
+            if (indexes.isEmpty()) {
+                queue.pending.remove(oldest.getKey());
+            }
+            queue.due = !queue.pending.isEmpty();
         }
-        return batch;
+        return slices;
     }
 
-    private void send(AckQueue lane, List<Lease> batch) {
-        if (batch.isEmpty()) {
+    /** @param due whether to end the delay of the collected acknowledgements */
+    private void send(AckQueue queue, boolean due) {
+        List<Slice> slices = takeRequest(queue, due);
+        if (slices.isEmpty()) {
             return;
         }
-        List<MessageHandle> handles = batch.stream().map(lease -> lease.handle).toList();
-        callWithRetry(() -> rpcs.ackOrFail(handles), () -> {
-            batch.forEach(leases::release);
-            List<Lease> next;
+        callWithRetry(() -> rpcs.ackRanges(slices), () -> {
+            slices.forEach(leases::release);
             synchronized (this) {
-                decrementOutstanding(batch.size());
-                lane.inFlight = false;
-                next = takeBatch(lane);
+                decrementOutstanding(slices.stream().mapToInt(Slice::count).sum());
+                queue.requestsInFlight--;
             }
-            send(lane, next);
+            send(queue, false);
         });
     }
 

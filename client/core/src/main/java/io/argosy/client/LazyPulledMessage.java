@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** A pulled message in the protobuf form in which its producer sent it. It is parsed on first access. */
+/** A message in the protobuf form in which its producer sent it. It is parsed on first access. */
 final class LazyPulledMessage extends ProtobufMessage {
 
     private final ByteBuffer bytes;

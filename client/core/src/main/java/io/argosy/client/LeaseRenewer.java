@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import io.argosy.client.LeasedRange.Slice;
 import io.argosy.client.ReceiveAndAckRpcs.MessageHandle;
 import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
 import io.argosy.client.internal.CallFailure;
@@ -10,8 +11,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,23 +34,12 @@ final class LeaseRenewer implements AutoCloseable {
 
     private static final long RETRY_MILLIS = 250;
 
-    /**
-     * The consumer's temporary exclusive claim on one delivered message. Leases are compared by identity, because a
-     * message that is delivered twice has two separate leases.
-     */
-    static final class Lease {
-        final MessageHandle handle;
-        private final long receivedNanos;
-
-        private Lease(MessageHandle handle, long receivedNanos) {
-            this.handle = handle;
-            this.receivedNanos = receivedNanos;
-        }
-    }
+    /** Younger leases wait for the next round, because a busy consumer is about to acknowledge them. */
+    private static final Duration AGE_MIN = Duration.ofSeconds(2);
 
     private final ClusterLink link;
     private final ReceiveAndAckRpcs rpcs;
-    private final Set<Lease> leases = ConcurrentHashMap.newKeySet();
+    private final Map<LeasedRange, Long> receivedNanos = new ConcurrentHashMap<>();
     private final Runnable stopTimer;
 
     LeaseRenewer(ClusterLink link, ReceiveAndAckRpcs rpcs) {
@@ -58,37 +48,30 @@ final class LeaseRenewer implements AutoCloseable {
         this.stopTimer = link.schedulePeriodic(LeaseRenewalTerms.INTERVAL, this::renewAll);
     }
 
-    /** Starts renewing the lease of a message. */
-    Lease startRenewing(ReceivedMessage message, long receivedNanos) {
-        Lease lease = new Lease(MessageHandle.of(message), receivedNanos);
-        leases.add(lease);
-        return lease;
+    void startRenewing(LeasedRange range, long nowNanos) {
+        receivedNanos.put(range, nowNanos);
     }
 
-    /**
-     * Returns whether this consumer is still renewing the given lease (its temporary claim on a message). Renewal stops
-     * when {@code release} is called, or when the broker reports that the lease has ended.
-     */
-    boolean isRenewing(Lease lease) {
-        return leases.contains(lease);
-    }
-
-    /** Stops renewing the lease. */
-    void release(Lease lease) {
-        leases.remove(lease);
+    /** Stops renewing the leases of the messages. */
+    void release(Slice slice) {
+        if (slice.range().release(slice.from(), slice.to())) {
+            receivedNanos.remove(slice.range());
+        }
     }
 
     private void renewAll() {
         long nowNanos = link.nanoTime();
-        Map<TopicLocation, List<Lease>> byPlace = new LinkedHashMap<>();
-        int overdue = 0;
-        for (Lease lease : leases) {
-            if (nowNanos - lease.receivedNanos >= LeaseRenewalTerms.TOTAL_LEASE_MAX.toNanos()) {
-                release(lease);
-                overdue++;
-            } else {
-                byPlace.computeIfAbsent(lease.handle.location(), location -> new ArrayList<>())
-                        .add(lease);
+        Map<TopicLocation, List<Slice>> byLocation = new LinkedHashMap<>();
+        long overdue = 0;
+        for (Map.Entry<LeasedRange, Long> entry : receivedNanos.entrySet()) {
+            LeasedRange range = entry.getKey();
+            long ageNanos = nowNanos - entry.getValue();
+            Stream<Slice> held = range.all().singles().filter(Slice::isHeld);
+            if (ageNanos >= LeaseRenewalTerms.TOTAL_LEASE_MAX.toNanos()) {
+                overdue += held.count();
+                release(range.all());
+            } else if (ageNanos >= AGE_MIN.toNanos()) {
+                held.forEach(byLocation.computeIfAbsent(range.location(), location -> new ArrayList<>())::add);
             }
         }
         if (overdue > 0) {
@@ -98,7 +81,7 @@ final class LeaseRenewer implements AutoCloseable {
                     LeaseRenewalTerms.TOTAL_LEASE_MAX.toHours());
         }
         long nextRoundNanos = nowNanos + LeaseRenewalTerms.INTERVAL.toNanos();
-        for (List<Lease> leases : byPlace.values()) {
+        for (List<Slice> leases : byLocation.values()) {
             for (int from = 0; from < leases.size(); from += LeaseRenewalTerms.RECEIPT_HANDLES_MAX) {
                 renew(
                         leases.subList(from, Math.min(leases.size(), from + LeaseRenewalTerms.RECEIPT_HANDLES_MAX)),
@@ -111,12 +94,12 @@ final class LeaseRenewer implements AutoCloseable {
      * Sends one request that renews the leases of the given messages, which all belong to one topic in one broker
      * group. Retries a failed request until the next periodic renewal is due.
      */
-    private void renew(List<Lease> candidates, long nextRoundNanos) {
-        List<Lease> leases = candidates.stream().filter(this::isRenewing).toList();
+    private void renew(List<Slice> candidates, long nextRoundNanos) {
+        List<Slice> leases = candidates.stream().filter(Slice::isHeld).toList();
         if (leases.isEmpty() || link.nanoTime() - nextRoundNanos >= 0) {
             return;
         }
-        List<MessageHandle> handles = leases.stream().map(lease -> lease.handle).toList();
+        List<MessageHandle> handles = leases.stream().map(Slice::handle).toList();
         rpcs.renewLeases(handles, REQUEST_TIMEOUT).whenComplete((response, failure) -> {
             if (failure == null) {
                 response.getEndedList().forEach(position -> release(leases.get(position)));
@@ -134,6 +117,6 @@ final class LeaseRenewer implements AutoCloseable {
     @Override
     public void close() {
         stopTimer.run();
-        leases.clear();
+        receivedNanos.keySet().forEach(range -> release(range.all()));
     }
 }

@@ -46,24 +46,27 @@ final class MetricsObservers {
 
     /**
      * Wraps a push consumer's listener so that the duration and outcome of each call are reported to the metrics
-     * observers.
+     * observers. Each message of a batch is reported with its share of the duration.
      */
-    MessageListener observeListener(String group, MessageListener listener) {
-        return message ->
-                observers.isEmpty() ? listener.consume(message) : consumeAndRecordDuration(group, listener, message);
+    BatchMessageListener observeListener(String group, BatchMessageListener listener) {
+        return messages ->
+                observers.isEmpty() ? listener.consume(messages) : consumeAndRecordDuration(group, listener, messages);
     }
 
-    private ConsumeResult consumeAndRecordDuration(String group, MessageListener listener, ReceivedMessage message)
-            throws Exception {
+    private ConsumeResult consumeAndRecordDuration(
+            String group, BatchMessageListener listener, List<ReceivedMessage> messages) throws Exception {
         long startNanos = System.nanoTime();
         ConsumeResult result = ConsumeResult.FAILURE;
         try {
-            result = listener.consume(message);
+            result = listener.consume(messages);
             return result;
         } finally {
             long nanos = System.nanoTime() - startNanos;
             for (Observer observer : observers) {
-                observer.onConsumed(group, message.topic(), result == ConsumeResult.SUCCESS, nanos);
+                for (ReceivedMessage message : messages) {
+                    observer.onConsumed(
+                            group, message.topic(), result == ConsumeResult.SUCCESS, nanos / messages.size());
+                }
             }
         }
     }

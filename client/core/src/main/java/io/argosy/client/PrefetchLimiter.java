@@ -28,12 +28,13 @@ final class PrefetchLimiter {
     /**
      * The push consumer's options that limit prefetching.
      *
+     * @param concurrency the number of messages that all listener threads together can process at a time
      * @param concurrentReceivesPerTopic the number of concurrent receive requests per topic, among which the messages to prefetch are
      *     divided
      */
     record Limits(int messagesMax, long bytesMax, int concurrency, int concurrentReceivesPerTopic) {}
 
-    private record Waiter(int requestedMessages, IntConsumer onGranted) {}
+    private record Waiter(int requestedMessages, int bytes, IntConsumer onGranted) {}
 
     private final Limits limits;
     private final LongSupplier nanoClock;
@@ -44,6 +45,7 @@ final class PrefetchLimiter {
     private int cachedMessages;
     private long cachedBytes;
     private int reservedMessages;
+    private long reservedBytes;
     private long rateWindowStartNanos;
     private int processedInWindow;
     private int processedInLastWindow;
@@ -58,12 +60,13 @@ final class PrefetchLimiter {
      * Reserves cache space for a receive request of 1 to {@code requested} messages, as soon as the prefetch limits allow
      * it.
      *
+     * @param bytes the size limit of the response
      * @param receive called once, without the lock held, with the number of messages reserved; {@link #onReceived} must
      *     be called afterwards
      */
-    void reserve(int requested, IntConsumer receive) {
+    void reserve(int requested, int bytes, IntConsumer receive) {
         synchronized (this) {
-            waiters.add(new Waiter(requested, receive));
+            waiters.add(new Waiter(requested, bytes, receive));
         }
         grantToWaiters();
     }
@@ -72,9 +75,10 @@ final class PrefetchLimiter {
      * Records that a receive request has completed. Frees the cache space reserved for the request, and counts the
      * messages that actually arrived, which is 0 after a failure.
      */
-    void onReceived(int reservation, int messages, long bytes) {
+    void onReceived(int reservation, int bytesReservation, int messages, long bytes) {
         synchronized (this) {
             reservedMessages -= reservation;
+            reservedBytes -= bytesReservation;
             cachedMessages += messages;
             cachedBytes += bytes;
         }
@@ -83,23 +87,22 @@ final class PrefetchLimiter {
 
     /** Records that the listener has finished a message. */
     void onMessageProcessed(long bytes) {
+        remove(bytes, 1);
+    }
+
+    /** Frees the cache space of a message that the listener has not seen. This does not affect the measured rate. */
+    void onMessageDropped(long bytes) {
+        remove(bytes, 0);
+    }
+
+    private void remove(long bytes, int processed) {
         long nowNanos = nanoClock.getAsLong();
         synchronized (this) {
             advanceRateWindow(nowNanos);
-            processedInWindow++;
-        }
-        onMessageDropped(bytes);
-    }
-
-    /**
-     * Frees the cache space of a message that was discarded without being processed. Unlike {@code onMessageProcessed}, this does
-     * not affect the measured processing rate.
-     */
-    void onMessageDropped(long bytes) {
-        synchronized (this) {
+            processedInWindow += processed;
             cachedMessages--;
             cachedBytes -= bytes;
-            if (waiters.isEmpty()) {
+            if (waiters.isEmpty() || availableCapacity() <= 0) {
                 return;
             }
         }
@@ -116,6 +119,11 @@ final class PrefetchLimiter {
         return !waiters.isEmpty();
     }
 
+    /** Returns whether the next receive request waits because of the size of the cached messages. */
+    synchronized boolean isWaitingForMemory() {
+        return !waiters.isEmpty() && cachedBytes + reservedBytes + waiters.element().bytes > limits.bytesMax;
+    }
+
     private void advanceRateWindow(long nowNanos) {
         long elapsedNanos = nowNanos - rateWindowStartNanos;
         if (elapsedNanos >= RATE_WINDOW_NANOS) {
@@ -130,13 +138,16 @@ final class PrefetchLimiter {
      * wait.
      */
     private int availableCapacity() {
-        advanceRateWindow(nanoClock.getAsLong());
         int belowTarget = limits.concurrency + Math.max(processedInWindow, processedInLastWindow) - cachedMessages;
-        if (belowTarget <= 0 || cachedBytes >= limits.bytesMax) {
+        if (belowTarget <= 0 || isWaitingForMemory()) {
             return 0;
         }
         int share = (belowTarget + limits.concurrentReceivesPerTopic - 1) / limits.concurrentReceivesPerTopic;
-        return Math.min(share, limits.messagesMax - cachedMessages - reservedMessages);
+        int available = Math.min(share, limits.messagesMax - cachedMessages - reservedMessages);
+        // While many messages wait for the listener, a request for only a few more would waste a round trip.
+        return available < Math.min(waiters.element().requestedMessages, (cachedMessages - limits.concurrency) / 8)
+                ? 0
+                : available;
     }
 
     private void grantToWaiters() {
@@ -144,6 +155,7 @@ final class PrefetchLimiter {
             Waiter next;
             int granted;
             synchronized (this) {
+                advanceRateWindow(nanoClock.getAsLong());
                 int available = waiters.isEmpty() ? 0 : availableCapacity();
                 if (available <= 0) {
                     return;
@@ -151,6 +163,7 @@ final class PrefetchLimiter {
                 next = waiters.remove();
                 granted = Math.min(next.requestedMessages, available);
                 reservedMessages += granted;
+                reservedBytes += next.bytes;
             }
             next.onGranted.accept(granted);
         }

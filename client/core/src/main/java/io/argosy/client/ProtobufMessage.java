@@ -64,6 +64,17 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
                 : Optional.empty();
     }
 
+    /**
+     * Returns the headers that carry the message's distributed tracing context. Most clients put the context into user
+     * properties, but RocketMQ's C++ gRPC client uses a dedicated field, which takes precedence.
+     */
+    @Override
+    Map<String, String> traceHeaders() {
+        return systemProperties().getTraceContext().isEmpty()
+                ? properties()
+                : Map.of("traceparent", systemProperties().getTraceContext());
+    }
+
     @Override
     public String bornHost() {
         return systemProperties().getBornHost();

@@ -1,6 +1,6 @@
 package io.argosy.client;
 
-import io.argosy.client.LeaseRenewer.Lease;
+import io.argosy.client.LeasedRange.Slice;
 import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.CallbackDeadlockGuard;
@@ -10,20 +10,23 @@ import io.argosy.client.internal.ResponseCallback;
 import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.TracePropagator;
+import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.VerifyMessageCommand;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.protocol.ConsumerFailureText;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +34,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -56,11 +58,10 @@ public final class PushConsumer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PushConsumer.class);
 
-    /**
-     * The maximum number of messages that one receive request asks for. Servers may apply a lower limit, although
-     * Argosy brokers have a higher limit for this client library than for others.
-     */
-    private static final int BATCH_MAX = 128;
+    private static final int RESPONSE_BYTES_MAX = 4 << 20;
+
+    /** The estimated size of a message without its body. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     /**
      * The shortened long-polling timeout that is used while other receive requests wait for cache space. A receive
@@ -81,8 +82,9 @@ public final class PushConsumer implements AutoCloseable {
     private final ArgosyClient client;
     private final ClusterLink link;
     private final Map<String, Filter> filtersByTopic;
-    private final MessageListener listener;
+    private final BatchMessageListener listener;
     private final int cacheMessagesMax;
+    private final long cacheBytesMax;
     private final int receivesPerBrokerGroup;
     private final boolean reportsFailureTextToBroker;
     private final Duration closeTimeout;
@@ -91,6 +93,8 @@ public final class PushConsumer implements AutoCloseable {
     private final AckSender ackSender;
     private final BrokerSessions sessions;
     private final ExecutorService threads;
+    private final ListenerExecutor calls;
+    private final BatchCollector batches;
     private final PrefetchLimiter prefetch;
     private final AtomicLong nextStackTraceNanos;
 
@@ -109,15 +113,19 @@ public final class PushConsumer implements AutoCloseable {
 
     private final CountDownLatch terminated = new CountDownLatch(1);
 
-    private PushConsumer(Builder builder, MessageListener listener) {
+    private PushConsumer(Builder builder, BatchMessageListener listener) {
         this.client = builder.client;
         this.link = client.link();
         this.filtersByTopic = Map.copyOf(builder.filtersByTopic);
         this.listener = client.observers().observeListener(builder.group, listener);
         this.cacheMessagesMax = builder.cacheMessagesMax;
+        this.cacheBytesMax = builder.cacheBytesMax;
         this.prefetch = new PrefetchLimiter(
                 new PrefetchLimiter.Limits(
-                        builder.cacheMessagesMax, builder.cacheBytesMax, builder.concurrency, builder.receivesPerGroup),
+                        builder.cacheMessagesMax,
+                        builder.cacheBytesMax,
+                        builder.concurrency * builder.batchMessagesMax,
+                        builder.receivesPerGroup),
                 link::nanoTime);
         this.receivesPerBrokerGroup = builder.receivesPerGroup;
         this.reportsFailureTextToBroker = builder.reportsFailureTextToBroker;
@@ -129,6 +137,9 @@ public final class PushConsumer implements AutoCloseable {
         this.ackSender = new AckSender(link, rpcs, leases, () -> closed);
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
                 "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
+        this.calls = new ListenerExecutor(link, threads, builder.threads.isPresent() ? 1 : Integer.MAX_VALUE);
+        this.batches = new BatchCollector(
+                link, builder.batchMessagesMax, builder.batchWaitMax, batch -> calls.execute(() -> consume(batch)));
         this.sessions = new BrokerSessions(link, signer, new SessionOwner(signer.namespace(), builder.group));
         client.registerResource(this);
         link.addRouteListener(routeListener);
@@ -156,22 +167,24 @@ public final class PushConsumer implements AutoCloseable {
             return;
         }
         routes.put(route.topic(), route);
+        List<ReceiveLoop> added = new ArrayList<>();
         for (String brokerGroup : route.brokerGroups()) {
             sessions.ensureSession(brokerGroup);
             for (int i = 0; i < receivesPerBrokerGroup; i++) {
                 ReceiveLoop loop = new ReceiveLoop(route.topic(), brokerGroup, i);
                 if (receiveLoops.putIfAbsent(new ReceiveLoopKey(route.topic(), brokerGroup, i), loop) == null) {
-                    loop.requestNext();
+                    added.add(loop);
                 }
             }
         }
+        added.forEach(ReceiveLoop::requestNext);
     }
 
     /** Identifies a receive loop. The number distinguishes the parallel loops of one topic and broker group. */
     private record ReceiveLoopKey(String topic, String brokerGroup, int loopIndex) {}
 
     /** Sends receive requests for one topic to one broker group, one at a time. */
-    private final class ReceiveLoop implements ResponseCallback<List<ReceivedMessage>> {
+    private final class ReceiveLoop implements ResponseCallback<ReceiveResult> {
         private final String topic;
         private final String brokerGroup;
         private final int loopIndex;
@@ -182,13 +195,17 @@ public final class PushConsumer implements AutoCloseable {
          */
         private String attemptId = UUID.randomUUID().toString();
 
+        /** The average size of the messages in the last response. */
+        private int messageBytes = 1;
+
         private int reservedCacheSlots;
+        private int reservedBytes;
         private long requestedAtNanos;
 
         /** Whether the last receive request failed because its broker group does not have the topic. */
         private boolean topicMissing;
 
-        private volatile @Nullable ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> stream;
+        private volatile @Nullable ServerStreamingCall<ReceiveMessageRequest, RangeReceiveResponse> stream;
 
         ReceiveLoop(String topic, String brokerGroup, int loopIndex) {
             this.topic = topic;
@@ -198,7 +215,14 @@ public final class PushConsumer implements AutoCloseable {
 
         void requestNext() {
             if (!closed) {
-                prefetch.reserve(nextReceiveBatchSize(), this::receive);
+                // Long polls on idle topics must leave half of the cache free.
+                reservedBytes = (int) Math.max(1, Math.min(RESPONSE_BYTES_MAX, cacheBytesMax / 2 / loopCount()));
+                // The broker would lease more messages than fit, only to release them again.
+                int fitting = Math.max(1, reservedBytes / messageBytes);
+                prefetch.reserve(Math.min(fitting, nextReceiveBatchSize()), reservedBytes, this::receive);
+                if (prefetch.isWaitingForMemory()) {
+                    batches.flush();
+                }
             }
         }
 
@@ -214,6 +238,7 @@ public final class PushConsumer implements AutoCloseable {
                                     brokerGroup,
                                     filtersByTopic.getOrDefault(topic, Filter.ALL),
                                     reservedCacheSlots,
+                                    reservedBytes,
                                     Optional.empty(),
                                     prefetch.hasWaiters() ? SHORT_POLL_TIMEOUT : longPollTimeout,
                                     attemptId),
@@ -222,24 +247,29 @@ public final class PushConsumer implements AutoCloseable {
         }
 
         void cancel() {
-            ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> open = stream;
+            ServerStreamingCall<ReceiveMessageRequest, RangeReceiveResponse> open = stream;
             if (open != null) {
                 open.cancel();
             }
         }
 
         @Override
-        public void onResponse(List<ReceivedMessage> messages) {
+        public void onResponse(ReceiveResult result) {
+            List<ReceivedMessage> messages = result.messages();
+            long bytes =
+                    messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum();
             topicMissing = false;
             if (!messages.isEmpty()) {
                 attemptId = UUID.randomUUID().toString();
+                messageBytes = MESSAGE_OVERHEAD_BYTES + (int) (bytes / messages.size());
             }
             long nowNanos = link.nanoTime();
-            prefetch.onReceived(
-                    reservedCacheSlots,
-                    messages.size(),
-                    messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
-            messages.forEach(message -> submit(message, leases.startRenewing(message, nowNanos)));
+            result.ranges().forEach(range -> leases.startRenewing(range, nowNanos));
+            prefetch.onReceived(reservedCacheSlots, reservedBytes, messages.size(), bytes);
+            batches.add(messages);
+            if (result.probe()) {
+                batches.flush();
+            }
             // If the broker returned no messages almost immediately, pause before the next request to avoid a busy
             // loop.
             boolean early = messages.isEmpty()
@@ -253,7 +283,7 @@ public final class PushConsumer implements AutoCloseable {
 
         @Override
         public void onFailure(CallFailure failure) {
-            prefetch.onReceived(reservedCacheSlots, 0, 0);
+            prefetch.onReceived(reservedCacheSlots, reservedBytes, 0, 0);
             if (closed || link.isClosed()) {
                 return;
             }
@@ -279,6 +309,11 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
+    /** Returns the number of receive loops, including those of topics whose routes have not arrived yet. */
+    private int loopCount() {
+        return Math.max(receiveLoops.size(), filtersByTopic.size() * receivesPerBrokerGroup);
+    }
+
     /**
      * Returns how many messages the next receive request asks for. A request reserves cache space for that many
      * messages, so a large request could starve the requests for other topics and broker groups.
@@ -287,65 +322,88 @@ public final class PushConsumer implements AutoCloseable {
      * still fit in half of the cache. It is lowered if they would not fit in the whole cache.
      */
     private int nextReceiveBatchSize() {
-        int loopsNow = Math.max(1, receiveLoops.size());
-        int large = Math.max(defaultBatchSize, Math.min(BATCH_MAX, cacheMessagesMax / (2 * loopsNow)));
+        int loopsNow = loopCount();
+        int large = Math.max(
+                defaultBatchSize, Math.min(RangeDelivery.RECEIVE_MESSAGES_MAX, cacheMessagesMax / (2 * loopsNow)));
         return Math.max(1, Math.min(large, cacheMessagesMax / loopsNow));
     }
 
-    private void submit(ReceivedMessage message, Lease lease) {
+    private void consume(List<ReceivedMessage> batch) {
+        if (!areHeld(batch)) {
+            consumeHeld(batch);
+            return;
+        }
+        Optional<String> failure;
         try {
-            threads.execute(() -> consume(message, lease));
-        } catch (RejectedExecutionException e) {
-            // The executor rejects tasks because the consumer is closing. The broker redelivers the message once it
-            // learns that the consumer has closed.
-            discardUnconsumedMessage(message);
-        } catch (OutOfMemoryError e) {
-            // The operating system cannot start another thread right now.
-            log.warn("no thread for a listener, trying again message={}", message, e);
-            link.trySchedule(LONG_RETRY_MILLIS, () -> submit(message, lease));
+            failure = invokeListener(batch);
+        } catch (RuntimeException | Error e) {
+            // No result will be sent. Stop renewing the leases, so that they expire and the broker redelivers.
+            batch.forEach(message -> leases.release(Slice.of(message)));
+            batch.forEach(this::discardUnconsumedMessage);
+            throw e;
+        }
+        for (ReceivedMessage message : batch) {
+            if (failure.isPresent() && batch.size() > 1) {
+                calls.execute(() -> consume(List.of(message)));
+            } else {
+                finish(message, failure);
+            }
         }
     }
 
-    private void consume(ReceivedMessage message, Lease lease) {
-        if (closed || !leases.isRenewing(lease)) {
-            discardUnconsumedMessage(message);
-            return;
+    private boolean areHeld(List<ReceivedMessage> batch) {
+        for (ReceivedMessage message : batch) {
+            if (!Slice.of(message).isHeld()) {
+                return false;
+            }
         }
+        return !closed;
+    }
+
+    /** Discards the messages that the broker may give to another consumer, and processes the rest. */
+    private void consumeHeld(List<ReceivedMessage> batch) {
+        List<ReceivedMessage> held = new ArrayList<>();
+        for (ReceivedMessage message : batch) {
+            if (areHeld(List.of(message))) {
+                held.add(message);
+            } else {
+                discardUnconsumedMessage(message);
+            }
+        }
+        if (!held.isEmpty()) {
+            consume(List.copyOf(held));
+        }
+    }
+
+    private void finish(ReceivedMessage message, Optional<String> failure) {
         try {
-            Optional<String> rejection = invokeListener(message);
             if (interrupted) {
                 // The message did not cause a failure, and a normal return may have left the work unfinished.
                 return;
             }
-            if (rejection.isEmpty()) {
-                ackSender.ack(lease);
+            if (failure.isEmpty()) {
+                ackSender.ack(message);
             } else {
-                ackSender.nack(lease, retryDelays.delayAfter(message.deliveryAttempt()), rejection.get());
+                ackSender.nack(Slice.of(message), retryDelays.delayAfter(message.deliveryAttempt()), failure.get());
             }
-        } catch (RuntimeException | Error e) {
-            // Neither an ack nor a nack will be sent. Stop renewing the lease, so that it expires and the broker
-            // redelivers the message.
-            leases.release(lease);
-            throw e;
         } finally {
             prefetch.onMessageProcessed(message.bodySizeBytes());
         }
     }
 
-    /**
-     * Calls the application's listener for one message. Returns an empty Optional on success. On failure, returns the
-     * error text to send to the broker, which may be an empty string.
-     */
-    private Optional<String> invokeListener(ReceivedMessage message) {
+    /** Calls the listener. Returns empty on success, and otherwise the failure text for the broker, which may be "". */
+    private Optional<String> invokeListener(List<ReceivedMessage> batch) {
         try {
-            ConsumeResult result =
-                    TracePropagator.INSTANCE.runInContext(message::traceHeaders, () -> listener.consume(message));
+            // The messages of a batch belong to different traces.
+            ConsumeResult result = batch.size() > 1
+                    ? listener.consume(batch)
+                    : TracePropagator.INSTANCE.runInContext(batch.get(0)::traceHeaders, () -> listener.consume(batch));
             return result == ConsumeResult.SUCCESS ? Optional.empty() : Optional.of("");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.of(failureText(e));
         } catch (Exception | Error e) {
-            logFailure(message, e);
+            logFailure(batch, e);
             return Optional.of(failureText(e));
         }
     }
@@ -354,18 +412,17 @@ public final class PushConsumer implements AutoCloseable {
      * Logs an exception thrown by the listener, with at most one stack trace per second. Stack traces would otherwise
      * fill the disk when all messages fail, as during a database outage.
      */
-    private void logFailure(ReceivedMessage message, Throwable thrown) {
+    private void logFailure(List<ReceivedMessage> batch, Throwable thrown) {
+        String subject = batch.size() > 1
+                ? "for a batch of " + batch.size() + " messages, which are now retried one by one"
+                : "message=" + batch.get(0) + " attempt=" + batch.get(0).deliveryAttempt();
         long nowNanos = link.nanoTime();
         long dueNanos = nextStackTraceNanos.get();
         if (nowNanos - dueNanos >= 0
                 && nextStackTraceNanos.compareAndSet(dueNanos, nowNanos + STACK_TRACE_LOG_INTERVAL_NANOS)) {
-            log.warn("listener failed message={} attempt={}", message, message.deliveryAttempt(), thrown);
+            log.warn("listener failed {}", subject, thrown);
         } else {
-            log.warn(
-                    "listener failed message={} attempt={}: {}",
-                    message,
-                    message.deliveryAttempt(),
-                    ConsumerFailureText.of(thrown));
+            log.warn("listener failed {}: {}", subject, ConsumerFailureText.of(thrown));
         }
     }
 
@@ -395,7 +452,9 @@ public final class PushConsumer implements AutoCloseable {
         try {
             link.removeRouteListener(routeListener);
             receiveLoops.values().forEach(ReceiveLoop::cancel);
+            batches.flush();
             stopListeners();
+            ackSender.flush();
             if (!CallbackDeadlockGuard.isInCallback()) {
                 CallbackDeadlockGuard.awaitCompletion(ackSender.allAcksCompleted(), ACK_TIMEOUT);
             }
@@ -468,14 +527,13 @@ public final class PushConsumer implements AutoCloseable {
         public CompletableFuture<Status> verifyConsumption(VerifyMessageCommand command) {
             ReceivedMessage message = new DeliveredMessage(command.getMessage(), "");
             CompletableFuture<Status> result = new CompletableFuture<>();
-            try {
-                threads.execute(() -> result.complete(Status.newBuilder()
-                        .setCode(invokeListener(message).isEmpty() ? Code.OK : Code.FAILED_TO_CONSUME_MESSAGE)
-                        .build()));
-            } catch (RejectedExecutionException e) {
-                result.complete(
-                        Status.newBuilder().setCode(Code.NOT_IMPLEMENTED).build());
-            }
+            calls.execute(() -> {
+                Code code = Code.NOT_IMPLEMENTED;
+                if (!closed) {
+                    code = invokeListener(List.of(message)).isEmpty() ? Code.OK : Code.FAILED_TO_CONSUME_MESSAGE;
+                }
+                result.complete(Status.newBuilder().setCode(code).build());
+            });
             return result;
         }
     }
@@ -485,9 +543,11 @@ public final class PushConsumer implements AutoCloseable {
         private final ArgosyClient client;
         private final String group;
         private final Map<String, Filter> filtersByTopic = new LinkedHashMap<>();
-        private @Nullable MessageListener listener;
+        private @Nullable BatchMessageListener listener;
         private int concurrency = 16;
-        private int cacheMessagesMax = 1024;
+        private int cacheMessagesMax = 16_384;
+        private int batchMessagesMax = 1;
+        private Duration batchWaitMax = Duration.ZERO;
         private long cacheBytesMax = 64L << 20;
         private int receivesPerGroup = 2;
         private boolean reportsFailureTextToBroker = true;
@@ -516,6 +576,23 @@ public final class PushConsumer implements AutoCloseable {
 
         /** Sets the listener that processes the messages of all subscribed topics. */
         public Builder listener(MessageListener receiver) {
+            Objects.requireNonNull(receiver, "listener");
+            return batchListener(1, Duration.ZERO, batch -> receiver.consume(batch.get(0)));
+        }
+
+        /**
+         * Sets a listener that processes messages in batches, instead of a {@link #listener}. Up to
+         * {@link #concurrency} batches are processed at a time. A batch has at most one message of each message group.
+         *
+         * @param maxMessages the maximum batch size, from 1 to 65,536, which must not exceed the {@link #cache}
+         * @param maxWait how long a message waits for its batch to fill, up to one hour
+         */
+        public Builder batchListener(int maxMessages, Duration maxWait, BatchMessageListener receiver) {
+            batchMessagesMax = ArgumentChecks.requireInRange(maxMessages, 1, 1 << 16, "maxMessages");
+            if (ArgumentChecks.requireNonNegative(maxWait, "maxWait").compareTo(Duration.ofHours(1)) > 0) {
+                throw new IllegalArgumentException("maxWait must be at most one hour, not " + maxWait);
+            }
+            batchWaitMax = maxWait;
             listener = receiver;
             return this;
         }
@@ -528,7 +605,8 @@ public final class PushConsumer implements AutoCloseable {
 
         /**
          * Sets the maximum number of prefetched messages and their maximum total body size, including the messages in
-         * the listener. The defaults are 1,024 messages and 64 MiB. The last response may exceed the size limit.
+         * the listener. The defaults are 16,384 messages and 64 MiB. Each response may exceed the size limit by one
+         * message, or by up to 8 MiB with an older broker.
          *
          * <p>Only a fast listener reaches these limits. The consumer requests more messages only while it holds fewer
          * than its {@link #concurrency} plus the number of messages that the listener finished in the last second.
@@ -575,7 +653,7 @@ public final class PushConsumer implements AutoCloseable {
 
         /**
          * Sets the executor on which the listener runs, instead of a thread pool sized by the {@code concurrency}
-         * option.
+         * option. The executor gets one task for each listener call.
          */
         Builder threads(ExecutorService others) {
             threads = Optional.of(others);
@@ -585,11 +663,15 @@ public final class PushConsumer implements AutoCloseable {
         /**
          * Creates the consumer and starts consuming in the background.
          *
-         * @throws IllegalStateException if no listener or no topic was set
+         * @throws IllegalStateException if no listener or no topic was set, or if a batch does not fit into the cache
          */
         public PushConsumer build() {
             if (listener == null || filtersByTopic.isEmpty()) {
                 throw new IllegalStateException("a push consumer needs a listener and at least one topic");
+            }
+            if (batchMessagesMax > cacheMessagesMax) {
+                throw new IllegalStateException("a batch of " + batchMessagesMax
+                        + " messages does not fit into a cache of " + cacheMessagesMax + ": enlarge the cache");
             }
             return new PushConsumer(this, listener);
         }

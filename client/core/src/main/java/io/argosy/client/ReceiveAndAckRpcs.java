@@ -9,6 +9,7 @@ import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.StatusCodeClassifier;
 import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v2.AckMessageEntry;
@@ -20,18 +21,18 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
-import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.grpc.AliasingMarshaller;
 import io.argosy.wire.protocol.ConsumerFailureText;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.RangeDelivery;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** The receive, acknowledge and lease RPCs that push consumers and simple consumers share. Thread-safe. */
 final class ReceiveAndAckRpcs {
@@ -39,8 +40,11 @@ final class ReceiveAndAckRpcs {
     /** The queue ID that a receive request carries to let the broker choose the queues to deliver from. */
     private static final int ANY_QUEUE = -1;
 
-    private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE_METHOD =
-            MarshallerOverrides.withAliasingMarshaller(MessagingServiceGrpc.getReceiveMessageMethod());
+    private static final MethodDescriptor<ReceiveMessageRequest, RangeReceiveResponse> RECEIVE_METHOD =
+            MessagingServiceGrpc.getReceiveMessageMethod().toBuilder(
+                            MessagingServiceGrpc.getReceiveMessageMethod().getRequestMarshaller(),
+                            new AliasingMarshaller<>(RangeReceiveResponse.getDefaultInstance()))
+                    .build();
 
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
@@ -62,6 +66,7 @@ final class ReceiveAndAckRpcs {
     /**
      * The parameters of a receive request.
      *
+     * @param bytesMax the size limit of the response, which applies only to a push consumer
      * @param invisibleDuration how long the messages are hidden from other consumers; empty for a push consumer, which renews
      *     its leases
      * @param attemptId an ID that is reused after a failed attempt, so that the server returns the same messages again
@@ -71,6 +76,7 @@ final class ReceiveAndAckRpcs {
             String brokerGroup,
             Filter filter,
             int messagesMax,
+            int bytesMax,
             Optional<Duration> invisibleDuration,
             Duration longPollTimeout,
             String attemptId) {}
@@ -92,8 +98,8 @@ final class ReceiveAndAckRpcs {
      * Starts a receive request. The {@code reply} callback gets the received messages, or an empty list if none arrived
      * before the long-polling timeout.
      */
-    Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
-            ReceiveOptions receive, ResponseCallback<List<ReceivedMessage>> reply) {
+    Optional<ServerStreamingCall<ReceiveMessageRequest, RangeReceiveResponse>> receive(
+            ReceiveOptions receive, ResponseCallback<ReceiveResult> reply) {
         MessageQueue queue = RouteQueue.toProto(signer.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
         ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
                 .setGroup(RouteQueue.resource(signer.namespace(), group))
@@ -105,7 +111,7 @@ final class ReceiveAndAckRpcs {
                 .setAttemptId(receive.attemptId);
         receive.invisibleDuration.ifPresentOrElse(
                 time -> request.setInvisibleDuration(ProtoTimes.toProto(time)),
-                () -> LeaseRenewalTerms.setRenewalFlag(request));
+                () -> RangeDelivery.request(LeaseRenewalTerms.setRenewalFlag(request), receive.bytesMax));
         String what = "receiving from topic " + receive.topic + " for group " + group;
         return ServerStreamingCall.start(
                 link,
@@ -121,31 +127,29 @@ final class ReceiveAndAckRpcs {
     private static void unpackResponses(
             ReceiveOptions receive,
             String what,
-            List<ReceiveMessageResponse> parts,
-            ResponseCallback<List<ReceivedMessage>> reply) {
+            List<RangeReceiveResponse> parts,
+            ResponseCallback<ReceiveResult> reply) {
         Status status = Status.newBuilder()
                 .setCode(Code.INTERNAL_SERVER_ERROR)
                 .setMessage("the response had no status")
                 .build();
-        List<ReceivedMessage> messages = new ArrayList<>(Math.max(0, parts.size() - 2));
         boolean whole = false;
-        for (ReceiveMessageResponse part : parts) {
-            switch (part.getContentCase()) {
-                case STATUS -> status = part.getStatus();
-                case MESSAGE -> messages.add(new DeliveredMessage(part.getMessage(), receive.brokerGroup));
-                case DELIVERY_TIMESTAMP -> whole = true;
-                case CONTENT_NOT_SET -> {}
-            }
+        for (RangeReceiveResponse part : parts) {
+            status = part.hasStatus() ? part.getStatus() : status;
+            whole |= part.hasDeliveryTimestamp();
         }
         if (status.getCode() == Code.OK && !whole && receive.invisibleDuration.isEmpty()) {
             // The response stream ended early, so report a failure. The caller's retry carries the same attempt ID, by
             // which the broker recognizes it and resends the same messages immediately.
             reply.onFailure(new CallFailure(
                     CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
-        } else if (status.getCode() == Code.OK) {
-            reply.onResponse(messages);
-        } else if (status.getCode() == Code.MESSAGE_NOT_FOUND) {
-            reply.onResponse(List.of());
+        } else if (status.getCode() == Code.OK || status.getCode() == Code.MESSAGE_NOT_FOUND) {
+            try {
+                reply.onResponse(ReceiveResult.decode(new TopicLocation(receive.topic, receive.brokerGroup), parts));
+            } catch (FetchedRangeDecoder.CorruptRangeException e) {
+                reply.onFailure(new CallFailure(
+                        CallFailure.Kind.REFUSED, 0, what + " returned invalid data: " + e.getMessage()));
+            }
         } else {
             reply.onFailure(StatusCodeClassifier.toCallFailure(status, what));
         }
@@ -153,47 +157,53 @@ final class ReceiveAndAckRpcs {
 
     /** Acknowledges one or more messages of one topic in one broker group. Each response entry has its own status. */
     CompletableFuture<AckMessageResponse> ack(List<MessageHandle> messages) {
+        return ack(messages.get(0).location, messages.stream().map(ReceiveAndAckRpcs::ackEntry));
+    }
+
+    /** Acknowledges ranges of one topic in one broker group. Fails if the broker rejects the whole request. */
+    CompletableFuture<Void> ackRanges(List<LeasedRange.Slice> slices) {
+        TopicLocation location = slices.get(0).range().location();
+        return ack(
+                        location,
+                        slices.stream().map(slice -> RangeDelivery.setCount(ackEntry(slice.handle()), slice.count())))
+                .thenCompose(response -> {
+                    if (response.getEntriesCount() > 0 && slices.stream().anyMatch(slice -> slice.count() > 1)) {
+                        // An older replica has become the leader since the delivery, and has ignored the counts.
+                        return ackRanges(slices.stream()
+                                .flatMap(LeasedRange.Slice::singles)
+                                .toList());
+                    }
+                    return StatusCodeClassifier.isSuccess(response.getStatus().getCode())
+                            ? CompletableFuture.completedFuture(null)
+                            : CompletableFuture.failedFuture(
+                                    StatusCodeClassifier.toCallFailure(response.getStatus(), describeAck(location)));
+                });
+    }
+
+    private CompletableFuture<AckMessageResponse> ack(TopicLocation location, Stream<AckMessageEntry.Builder> entries) {
+        AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
+                .setGroup(RouteQueue.resource(signer.namespace(), group))
+                .setTopic(RouteQueue.resource(signer.namespace(), location.topic));
+        entries.forEach(request::addEntries);
         CompletableFuture<AckMessageResponse> result = new CompletableFuture<>();
         link.call(
-                new RequestTarget.Group(messages.get(0).location.brokerGroup),
+                new RequestTarget.Group(location.brokerGroup),
                 MessagingServiceGrpc.getAckMessageMethod(),
-                ackRequest(messages),
+                request.build(),
                 signer,
-                describeAck(messages),
+                describeAck(location),
                 link.nanoTime() + timeout.toNanos(),
                 AckMessageResponse::getStatus,
                 ResponseCallback.of(result::complete, result::completeExceptionally));
         return result;
     }
 
-    /**
-     * Acknowledges messages like {@link #ack}, except that the future fails if the broker rejects the whole request.
-     */
-    CompletableFuture<AckMessageResponse> ackOrFail(List<MessageHandle> messages) {
-        return link.request(
-                new RequestTarget.Group(messages.get(0).location.brokerGroup),
-                MessagingServiceGrpc.getAckMessageMethod(),
-                ackRequest(messages),
-                signer,
-                describeAck(messages),
-                timeout,
-                AckMessageResponse::getStatus);
+    private static AckMessageEntry.Builder ackEntry(MessageHandle message) {
+        return AckMessageEntry.newBuilder().setMessageId(message.messageId).setReceiptHandle(message.receiptHandle);
     }
 
-    private AckMessageRequest ackRequest(List<MessageHandle> messages) {
-        AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
-                .setGroup(RouteQueue.resource(signer.namespace(), group))
-                .setTopic(RouteQueue.resource(signer.namespace(), messages.get(0).location.topic));
-        for (MessageHandle message : messages) {
-            request.addEntries(AckMessageEntry.newBuilder()
-                    .setMessageId(message.messageId())
-                    .setReceiptHandle(message.receiptHandle()));
-        }
-        return request.build();
-    }
-
-    private static String describeAck(List<MessageHandle> messages) {
-        return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).location.topic;
+    private static String describeAck(TopicLocation location) {
+        return "acknowledging messages of topic " + location.topic;
     }
 
     /**

@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message that a consumer has received. Thread-safe. It may share memory with the other messages of its response, so
@@ -14,6 +16,10 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
 
     private final QueueRef queue;
     private final long queueOffset;
+    private @Nullable LeasedRange lease;
+
+    /** Null if the handle follows from the lease, or if the message was pulled. */
+    private volatile @Nullable String receiptHandle;
 
     ReceivedMessage(QueueRef queue, long queueOffset) {
         this.queue = queue;
@@ -91,19 +97,32 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
 
     /** Returns the delivery attempt: 1 for the first delivery, or 0 if a {@link PullConsumer} read the message. */
     public int deliveryAttempt() {
-        return 0;
+        return lease == null ? 0 : lease.attempt;
     }
 
     /**
      * Returns the receipt handle, which is the broker's token for acknowledging this delivery. Empty for a message read
      * by a pull consumer, which is not acknowledged.
      */
-    String receiptHandle() {
-        return "";
+    final String receiptHandle() {
+        String own = receiptHandle;
+        if (own != null) {
+            return own;
+        }
+        return lease == null ? "" : LeasedRange.Slice.of(this).handle().receiptHandle();
     }
 
-    void receiptHandle(String newer) {
-        throw new UnsupportedOperationException("message " + this + " was pulled and has no receipt handle");
+    final void receiptHandle(String newer) {
+        receiptHandle = newer;
+    }
+
+    final LeasedRange lease() {
+        return Objects.requireNonNull(lease);
+    }
+
+    /** Must be called before the message is passed to another thread. */
+    final void lease(LeasedRange range) {
+        lease = range;
     }
 
     @Override

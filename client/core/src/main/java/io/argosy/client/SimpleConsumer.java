@@ -12,12 +12,12 @@ import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.StaleRouteRefresher;
 import io.argosy.client.internal.StatusCodeClassifier;
 import io.argosy.client.internal.TopicRoute;
+import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.AckMessageResultEntry;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.ReceiveMessageResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -101,13 +101,13 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /** One receive operation, which is retried after transient failures until the await duration has passed. */
-    final class PendingReceive implements ResponseCallback<List<ReceivedMessage>> {
+    final class PendingReceive implements ResponseCallback<ReceiveResult> {
         final CompletableFuture<List<ReceivedMessage>> result = new CompletableFuture<>();
         private final int messagesMax;
         private final Duration invisibleDuration;
         private final long deadlineNanos = link.nanoTime() + awaitDuration.toNanos();
         private final String attemptId = UUID.randomUUID().toString();
-        private volatile Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> stream =
+        private volatile Optional<ServerStreamingCall<ReceiveMessageRequest, RangeReceiveResponse>> stream =
                 Optional.empty();
 
         /**
@@ -163,6 +163,7 @@ public final class SimpleConsumer implements AutoCloseable {
                             location.brokerGroup(),
                             filtersByTopic.getOrDefault(location.topic(), Filter.ALL),
                             messagesMax,
+                            0,
                             Optional.of(invisibleDuration),
                             left,
                             attemptId),
@@ -170,7 +171,8 @@ public final class SimpleConsumer implements AutoCloseable {
         }
 
         @Override
-        public void onResponse(List<ReceivedMessage> messages) {
+        public void onResponse(ReceiveResult received) {
+            List<ReceivedMessage> messages = received.messages();
             boolean hasTime =
                     deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(RECEIVE_RETRY_DELAY_MILLIS);
             boolean continues = messages.isEmpty() && spansBrokerGroups && (firstPassOverBrokerGroups || hasTime);

@@ -18,7 +18,7 @@ final class PrefetchLimiterTest {
     }
 
     private void reserve(PrefetchLimiter limiter, String receive, int wanted) {
-        limiter.reserve(wanted, messages -> grants.add(receive + messages));
+        limiter.reserve(wanted, 1, messages -> grants.add(receive + messages));
     }
 
     @Test
@@ -31,7 +31,7 @@ final class PrefetchLimiterTest {
         assertThat(grants).containsExactly("a8", "b2");
         assertThat(limiter.hasWaiters()).isTrue();
 
-        limiter.onReceived(8, 3, 0);
+        limiter.onReceived(8, 1, 3, 0);
 
         assertThat(grants).containsExactly("a8", "b2", "c1", "d1");
         assertThat(limiter.cachedMessages()).isEqualTo(3);
@@ -41,7 +41,7 @@ final class PrefetchLimiterTest {
     @Test
     void byteLimitBlocksReceivesUntilPrefetchedMessagesAreProcessed() {
         PrefetchLimiter limiter = limiter(10, 16);
-        limiter.onReceived(0, 1, 1_000);
+        limiter.onReceived(0, 0, 1, 1_000);
         reserve(limiter, "a", 1);
         assertThat(grants).isEmpty();
 
@@ -54,7 +54,7 @@ final class PrefetchLimiterTest {
     void prefetchTargetFollowsTheRecentConsumeRate() {
         PrefetchLimiter limiter = limiter(1_000, 2);
         reserve(limiter, "start", 128);
-        limiter.onReceived(2, 40, 0);
+        limiter.onReceived(2, 1, 40, 0);
         for (int i = 0; i < 30; i++) {
             limiter.onMessageProcessed(0);
         }

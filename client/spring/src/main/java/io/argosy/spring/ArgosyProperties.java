@@ -118,7 +118,7 @@ public record ArgosyProperties(
                 @DefaultValue("true") boolean autoStartup,
                 @DefaultValue("16") int concurrency,
                 @DefaultValue("true") boolean reportFailures,
-                @DefaultValue("1024") int cacheMessages,
+                @DefaultValue("16384") int cacheMessages,
                 @DefaultValue("64MB") DataSize cacheSize,
                 @DefaultValue("true") boolean tellFailures) {
             this(autoStartup, concurrency, reportFailures && tellFailures, cacheMessages, cacheSize);
@@ -126,7 +126,7 @@ public record ArgosyProperties(
 
         /** Creates settings with the default prefetch limits. */
         public Listener(boolean autoStartup, int concurrency, boolean reportFailures) {
-            this(autoStartup, concurrency, reportFailures, 1024, DataSize.ofMegabytes(64));
+            this(autoStartup, concurrency, reportFailures, 16_384, DataSize.ofMegabytes(64));
         }
 
         /** @deprecated Use {@link #reportFailures}. */

@@ -24,7 +24,7 @@ final class BacklogReadThrottle {
     static final double CPU_LOAD_THRESHOLD = 0.35;
 
     /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
-    static final int PAUSE_TO_WORK_RATIO_MAX = 30;
+    static final int PAUSE_TO_WORK_RATIO_MAX = 2;
 
     private final DoubleSupplier cpuLoad;
     private final LongSupplier newMessageCount;

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.leader.leases.LeasedBatch;
 import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.QueueMessageSource;
-import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.queue.StoredMessages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,24 +26,34 @@ final class LeasedMessageLoader {
     private final int topicId;
     private final LeasedBatch batch;
     private final ResponseMemoryReservation memory;
-    private final List<List<StoredMessage>> loadedMessages = new ArrayList<>();
+    private final List<List<StoredMessages>> loadedMessages = new ArrayList<>();
+    private final boolean wholeBatches;
+    private final long bytesMax;
     private long bytes;
+    private int messageCount;
     private boolean memoryExhausted;
 
+    /** @param batchBytesMax the size limit of a consumer that accepts whole batches; 0 for other consumers */
     LeasedMessageLoader(
-            QueueMessageSource queueMessages, int topicId, LeasedBatch batch, ResponseMemoryReservation memory) {
+            QueueMessageSource queueMessages,
+            int topicId,
+            LeasedBatch batch,
+            ResponseMemoryReservation memory,
+            int batchBytesMax) {
         this.queueMessages = queueMessages;
         this.topicId = topicId;
         this.batch = batch;
         this.memory = memory;
+        this.wholeBatches = batchBytesMax > 0;
+        this.bytesMax = wholeBatches ? Math.min(batchBytesMax, memory.loadBytesMax()) : memory.loadBytesMax();
     }
 
     /** Returns the loaded messages of the offset range at index {@code slice} in the {@link LeasedBatch}. */
-    List<StoredMessage> messages(int slice) {
+    List<StoredMessages> messages(int slice) {
         return slice < loadedMessages.size() ? loadedMessages.get(slice) : List.of();
     }
 
-    Stream<StoredMessage> allMessages() {
+    Stream<StoredMessages> allMessages() {
         return loadedMessages.stream().flatMap(List::stream);
     }
 
@@ -52,44 +62,51 @@ final class LeasedMessageLoader {
         return memoryExhausted;
     }
 
-    /** Reads one offset range at a time, so that loading can stop when the response is full. */
-    CompletableFuture<LeasedMessageLoader> load() {
-        int next = loadedMessages.size();
-        if (next == batch.ranges().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
-            return CompletableFuture.completedFuture(this);
-        }
-        LeasedRange slice = batch.ranges().get(next);
-        return queueMessages
-                .read(
-                        topicId,
-                        slice.queue().key.queueId(),
-                        slice.firstOffset(),
-                        slice.count(),
-                        memory.loadBytesMax() - bytes)
-                .thenCompose(messages -> {
-                    List<StoredMessage> own = messages.stream()
-                            .filter(message -> message.offset() < slice.firstOffset() + slice.count())
-                            .toList();
-                    boolean first = loadedMessages.stream().allMatch(List::isEmpty);
-                    List<StoredMessage> together = batchablePrefix(own, first);
-                    long bytesNow = bytes
-                            + together.stream()
-                                    .mapToLong(message -> message.bytes().remaining())
-                                    .sum();
-                    if (!memory.growTo(bytesNow)) {
-                        memoryExhausted = first;
-                        return CompletableFuture.completedFuture(this);
-                    }
-                    bytes = bytesNow;
-                    loadedMessages.add(together);
-                    if (together.size() < own.size() || together.stream().anyMatch(LeasedMessageLoader::isOversized)) {
-                        return CompletableFuture.completedFuture(this);
-                    }
-                    return load();
-                });
+    int messageCount() {
+        return messageCount;
     }
 
-    private static boolean isOversized(StoredMessage message) {
+    /** Reads one offset range at a time, so that loading can stop when the response is full. */
+    CompletableFuture<LeasedMessageLoader> load() {
+        boolean more = true;
+        // Ranges in memory are read in a loop, because thousands of nested callbacks would overflow the stack.
+        while (more && loadedMessages.size() < batch.ranges().size() && bytes < bytesMax) {
+            LeasedRange slice = batch.ranges().get(loadedMessages.size());
+            int queueId = slice.queue().key.queueId();
+            CompletableFuture<? extends List<? extends StoredMessages>> read = wholeBatches
+                    ? queueMessages.readBatches(topicId, queueId, slice.firstOffset(), slice.count(), bytesMax - bytes)
+                    : queueMessages.read(topicId, queueId, slice.firstOffset(), slice.count(), bytesMax - bytes);
+            if (!read.isDone() || read.isCompletedExceptionally()) {
+                return read.thenCompose(
+                        messages -> add(slice, messages) ? load() : CompletableFuture.completedFuture(this));
+            }
+            more = add(slice, read.join());
+        }
+        return CompletableFuture.completedFuture(this);
+    }
+
+    /** Adds the messages that belong to the range and fit, and returns whether loading may continue. */
+    private boolean add(LeasedRange slice, List<? extends StoredMessages> messages) {
+        List<StoredMessages> own = new ArrayList<>(messages);
+        own.removeIf(stored -> stored.offset() + stored.count() > slice.firstOffset() + slice.count());
+        List<StoredMessages> together = batchablePrefix(own, messageCount == 0);
+        long bytesNow = bytes;
+        int countNow = messageCount;
+        for (StoredMessages stored : together) {
+            bytesNow += stored.sizeBytes();
+            countNow += stored.count();
+        }
+        if (!memory.growTo(bytesNow)) {
+            memoryExhausted = messageCount == 0;
+            return false;
+        }
+        bytes = bytesNow;
+        messageCount = countNow;
+        loadedMessages.add(together);
+        return together.size() == own.size() && (together.isEmpty() || !isOversized(together.get(0)));
+    }
+
+    private static boolean isOversized(StoredMessages message) {
         return message.bytes().remaining() > BATCHABLE_MESSAGE_BYTES_MAX;
     }
 
@@ -97,7 +114,7 @@ final class LeasedMessageLoader {
      * Returns the leading messages of the list that may share a response. An oversized message needs a response of its
      * own, so the result ends before it. If it comes first and the response is still empty, it is returned alone.
      */
-    private static List<StoredMessage> batchablePrefix(List<StoredMessage> messages, boolean first) {
+    private static List<StoredMessages> batchablePrefix(List<StoredMessages> messages, boolean first) {
         for (int i = 0; i < messages.size(); i++) {
             if (isOversized(messages.get(i))) {
                 return messages.subList(0, first && i == 0 ? 1 : i);

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.Delivery;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
@@ -21,6 +21,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +54,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     }
 
     @Override
-    public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
+    public void receive(CallContext context, ReceiveRequest request, Completion<Delivery> completion) {
         consumeService.enableAppendNotifications();
         try {
             consumeService.runOnLeaderLoop(
@@ -82,12 +83,19 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     }
 
     @Override
-    public void ack(CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
+    public void ack(CallContext context, GroupTopic source, List<AckRange> ranges, Completion<BitSet> completion) {
         Target target = authorize(context, source);
-        if (handles.isEmpty()) {
+        if (ranges.isEmpty()) {
             throw new BrokerError(ErrorCode.BAD_REQUEST, "no entries to acknowledge");
         }
-        withSubscription(target, completion, subscription -> ack(handles, subscription, completion));
+        long count = ranges.stream().mapToLong(AckRange::count).sum();
+        if (count > Math.max(ranges.size(), RangeDelivery.ACK_MESSAGES_MAX)) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
+                    "the ranges of an acknowledgement must have at most " + RangeDelivery.ACK_MESSAGES_MAX
+                            + " messages, not " + count);
+        }
+        withSubscription(target, completion, subscription -> ack(ranges, subscription, completion));
     }
 
     @Override
@@ -155,17 +163,27 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
                         .withSubscription(target.group, target.topic, action, completion::notLeader));
     }
 
-    private void ack(List<String> handles, ActiveSubscription subscription, Completion<BitSet> completion) {
+    private void ack(List<AckRange> ranges, ActiveSubscription subscription, Completion<BitSet> completion) {
         if (consumeService.rejectIfOverloaded(completion)) {
             return;
         }
         BitSet invalid = new BitSet();
-        for (int i = 0; i < handles.size(); i++) {
-            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consumeService.brokerGroup());
-            invalid.set(i, handle.isEmpty() || !ack(handle.get(), subscription));
+        for (int i = 0; i < ranges.size(); i++) {
+            AckRange range = ranges.get(i);
+            Optional<ReceiptHandle> first = ReceiptHandle.decode(range.receiptHandle(), consumeService.brokerGroup());
+            invalid.set(i, first.isEmpty() || !ack(first.get(), range.count(), subscription));
         }
         subscription.wake();
         respondAfterCommit(invalid, completion);
+    }
+
+    /** Acknowledges each message of a range whose handle is valid, and returns whether all handles were. */
+    private boolean ack(ReceiptHandle first, int count, ActiveSubscription subscription) {
+        boolean valid = true;
+        for (int i = 0; i < count; i++) {
+            valid &= ack(first.plus(i), subscription);
+        }
+        return valid;
     }
 
     /** Returns true on success or if the message was already acknowledged, and false if the handle is invalid. */

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.Delivery;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
 import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
@@ -22,15 +22,14 @@ import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
-import io.argosy.broker.state.message.DeliveryMetadata;
-import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.queue.StoredMessages;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.RangeDelivery;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import io.argosy.wire.route.RouteSource.TopicQueues;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +39,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +69,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final String group;
     private final TopicView topic;
     private final int messagesMax;
+    private final int batchBytesMax;
     private final boolean autoRenew;
     /** Whether the push consumer periodically extends the leases of the messages that it is still processing. */
     private final boolean clientRenewsLeases;
@@ -81,20 +82,22 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final String clientId;
     private final MessageFilter filter;
     private final CallContext context;
-    private final Completion<List<DeliveredMessage>> completion;
+    private final Completion<Delivery> completion;
     private final ResponseMemoryReservation memory;
 
     private Optional<ActiveSubscription> activeSubscription = Optional.empty();
     private Optional<EventLoop.Timer> timeout = Optional.empty();
     private boolean parked;
     private boolean finished;
+    private boolean ackPromptly;
+    private boolean probe;
 
     /** @throws BrokerError if the request is invalid or not permitted */
     ReceiveOperation(
             ConsumeService consumeService,
             ReceiveRequest request,
             CallContext context,
-            Completion<List<DeliveredMessage>> completion) {
+            Completion<Delivery> completion) {
         ConsumeValidator.requireClientId(context);
         this.consumeService = consumeService;
         this.lastProposalAtArrival = consumeService.leadershipCheck().lastProposal();
@@ -107,7 +110,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 context, Use.READ, request.source().topic());
         this.filter = request.filter().compile();
         this.clientId = consumeService.leaseHolder(context);
-        this.messagesMax = ConsumeValidator.clampBatchSize(request.messagesMax());
+        this.messagesMax = Math.max(1, Math.min(request.messagesMax(), RangeDelivery.RECEIVE_MESSAGES_MAX));
+        this.batchBytesMax = request.batchBytesMax();
         this.autoRenew = request.mode() != LeaseMode.TIMED;
         this.clientRenewsLeases = request.mode() == LeaseMode.RENEWABLE;
         this.invisibleMillis = autoRenew
@@ -253,6 +257,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (delivery.resent()) {
             subscription.leases.onResent(delivery);
         }
+        probe = opened.backoff.isActive()
+                || consumeService.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId);
+        ackPromptly =
+                probe || subscription.isFifo() || subscription.stallReason() != SubscriptionDispatcher.StallReason.NONE;
         deliver(delivery);
         return true;
     }
@@ -409,9 +417,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
-        var loader = new LeasedMessageLoader(consumeService.queueMessages(), topic.topicId(), delivery, memory);
-        CompletableFuture<Void> unused = loader.load()
-                .thenAcceptBothAsync(confirmed, (loaded, done) -> respond(delivery, loaded), workers())
+        var loader = new LeasedMessageLoader(
+                consumeService.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
+        CompletableFuture<LeasedMessageLoader> loading = loader.load();
+        Executor responder = loading.isDone() && confirmed.isDone() ? Runnable::run : workers();
+        CompletableFuture<Void> unused = loading.thenAcceptBothAsync(
+                        confirmed, (loaded, done) -> respond(delivery, loaded), responder)
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         onDeliveryFailed(delivery, failure);
@@ -429,38 +440,29 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), false));
             return;
         }
-        List<DeliveredMessage> messages = new ArrayList<>();
+        List<Delivery.Range> ranges = new ArrayList<>();
         for (int i = 0; i < delivery.ranges().size(); i++) {
-            for (StoredMessage message : loaded.messages(i)) {
-                messages.add(toDeliveredMessage(delivery.ranges().get(i), message));
-            }
+            ranges.add(toRange(delivery.ranges().get(i), loaded.messages(i)));
         }
-        boolean delivered = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
+        String clientTopic = Namespaces.stripPrefix(context.namespace(), topic.name());
+        boolean delivered = loaded.messageCount() > 0
+                && completion.completeUnlessCancelled(new Delivery(clientTopic, ranges, ackPromptly, probe));
         if (delivered) {
-            consumeService.dependencies().liveness().recordReceived(clientId, messages.size());
+            consumeService.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
         }
         memory.release();
-        if (!delivered || messages.size() < delivery.messageCount()) {
+        if (!delivered || loaded.messageCount() < delivery.messageCount()) {
             consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
         } else {
             consumeService.term().responses().remove(delivery);
         }
     }
 
-    private DeliveredMessage toDeliveredMessage(LeasedRange slice, StoredMessage message) {
+    private Delivery.Range toRange(LeasedRange slice, List<StoredMessages> messages) {
         long groupHash = activeSubscription.orElseThrow().subscription.leases.consumerGroupHash();
-        String handle = ReceiptHandle.of(slice.queue().key, groupHash, message.offset(), slice.lease())
+        LongFunction<String> handles = offset -> ReceiptHandle.of(slice.queue().key, groupHash, offset, slice.lease())
                 .encode(consumeService.brokerGroup());
-        return new DeliveredMessage(
-                message.bytes(),
-                new DeliveryMetadata(
-                        Namespaces.stripPrefix(context.namespace(), topic.name()),
-                        slice.queue().key.queueId(),
-                        message.offset(),
-                        message.timestampMillis(),
-                        Optional.of(handle),
-                        slice.lease().attempt(),
-                        autoRenew ? Optional.empty() : Optional.of(Duration.ofMillis(invisibleMillis))));
+        return new Delivery.Range(slice.queue().key.queueId(), slice.lease().attempt(), handles, messages);
     }
 
     /** Releases the leased messages that were never sent. Then retries or fails the request if it is unanswered. */
@@ -481,10 +483,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         for (int i = 0; i < delivery.ranges().size(); i++) {
             LeasedRange slice = delivery.ranges().get(i);
             int queueId = slice.queue().key.queueId();
-            List<StoredMessage> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
-            List<StoredMessage> sent = answered ? loaded : List.of();
+            List<StoredMessages> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
+            List<StoredMessages> sent = answered ? loaded : List.of();
             long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
-            for (StoredMessage message : loaded) {
+            for (StoredMessages message : loaded) {
                 if (!message.isVisibleTo(group)) {
                     opened.subscription.leases.skip(queueId, message.offset());
                     skipped = true;
@@ -492,9 +494,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             }
             if (undone || answered) {
                 long offset = slice.firstOffset();
-                for (StoredMessage message : sent) {
+                for (StoredMessages message : sent) {
                     releaseOmittedMessages(opened, slice, offset, message.offset(), undone);
-                    offset = message.offset() + 1;
+                    offset = message.offset() + message.count();
                 }
                 releaseOmittedMessages(opened, slice, offset, slice.firstOffset() + slice.count(), undone);
             }

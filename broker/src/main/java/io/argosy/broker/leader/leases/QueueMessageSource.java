@@ -5,6 +5,7 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.queue.StoredMessages;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -19,6 +20,12 @@ public interface QueueMessageSource extends QueueOffsetRanges {
      * reached. Returns at least one message if any exists.
      */
     CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
+
+    /** Like {@link #read}, but may return whole batches. */
+    default CompletableFuture<? extends List<? extends StoredMessages>> readBatches(
+            int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
+        return read(topicId, queueId, offset, messagesMax, bytesMax);
+    }
 
     /** Receives the offset of a message and the hash of its tag or message group, which is 0 if it has none. */
     interface HashVisitor {
@@ -77,6 +84,13 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             public CompletableFuture<List<StoredMessage>> read(
                     int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
                 return reader.read(topicId, queueId, index.locate(topicId, queueId, offset, messagesMax), bytesMax);
+            }
+
+            @Override
+            public CompletableFuture<List<StoredMessages>> readBatches(
+                    int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
+                return reader.readBatches(
+                        topicId, queueId, index.locate(topicId, queueId, offset, messagesMax), bytesMax);
             }
         };
     }

@@ -10,7 +10,8 @@ import java.util.zip.CRC32C;
 
 /**
  * The token with which a consumer acknowledges a message. It identifies one delivery, so that any leader can validate
- * it, including one that did not issue it (D20). It is opaque to clients, and encoded as unpadded URL-safe base64 of:
+ * it, including one that did not issue it (D20). It is opaque to clients, except for
+ * {@link io.argosy.wire.protocol.RangeDelivery#handleAt}. It is encoded as unpadded URL-safe base64 of:
  * <pre>
  * field            offset  sizeBytes  meaning
  * version               0          1  1
@@ -56,6 +57,12 @@ public record ReceiptHandle(
                 lease.receiptNonce(),
                 lease.visibleAtMillis(),
                 lease.autoRenew());
+    }
+
+    /** Returns the handle of the message that is {@code distance} offsets further in the same leased range. */
+    public ReceiptHandle plus(int distance) {
+        return new ReceiptHandle(
+                consumerGroupHash, topicId, queueId, offset + distance, attempt, nonce, visibleAtMillis, autoRenew);
     }
 
     /**

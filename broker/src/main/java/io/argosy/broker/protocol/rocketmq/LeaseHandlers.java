@@ -6,13 +6,17 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.Delivery;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ReceiveAndAckApi;
+import io.argosy.broker.api.ReceiveAndAckApi.AckRange;
 import io.argosy.broker.api.ReceiveAndAckApi.GroupTopic;
 import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
 import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
 import io.argosy.broker.api.ReceiveAndAckApi.VisibilityChange;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
+import io.argosy.broker.state.message.DeliveryMetadata;
+import io.argosy.broker.state.queue.StoredMessages;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v2.AckMessageEntry;
@@ -31,11 +35,15 @@ import io.argosy.wire.protocol.ConsumerFailureText;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.PushBatchSizePolicy;
+import io.argosy.wire.protocol.RangeDelivery;
 import io.argosy.wire.protocol.Statuses;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 
 /** Translates the gRPC methods of push and simple consumers to {@link ReceiveAndAckApi}. */
 public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageEncoder encoder, InstantSource clock) {
@@ -50,18 +58,27 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
         int limit =
                 PushBatchSizePolicy.isLargeBatchRequested(request) ? MESSAGES_MAX : ReceiveAndPullFieldCodec.BATCH_MAX;
         LeaseMode push = LeaseRenewalTerms.hasRenewalFlag(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
+        int batchBytesMax = RangeDelivery.bytesMax(request);
         ReceiveRequest decoded = new ReceiveRequest(
                 toGroupTopic(request.getGroup(), request.getMessageQueue().getTopic()),
                 ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
-                ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, limit),
+                batchBytesMax > 0
+                        ? request.getBatchSize()
+                        : ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, limit),
+                batchBytesMax,
                 ReceiveAndPullFieldCodec.longPollTimeout(
                         request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 request.getAttemptId());
         // Clients expect this order: status, messages, delivery timestamp.
-        receiveAndAckApi.receive(context, decoded, sink.streamingCallback(messages -> {
-            List<ByteString> responses = ReceiveAndPullFieldCodec.encodeResponses(RECEIVE_OK, messages, encoder);
+        receiveAndAckApi.receive(context, decoded, sink.streamingCallback(delivery -> {
+            List<ByteString> responses = new ArrayList<>(List.of(RECEIVE_OK));
+            if (batchBytesMax > 0) {
+                RangeResponseEncoder.encode(delivery, responses);
+            } else {
+                encodeMessages(decoded, delivery, responses);
+            }
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
             responses.add(ReceiveMessageResponse.newBuilder()
                     .setDeliveryTimestamp(now)
@@ -71,17 +88,39 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
         }));
     }
 
+    private void encodeMessages(ReceiveRequest request, Delivery delivery, List<ByteString> responses) {
+        Optional<Duration> invisible =
+                request.mode() == LeaseMode.TIMED ? Optional.of(request.invisibleDuration()) : Optional.empty();
+        for (Delivery.Range range : delivery.ranges()) {
+            for (StoredMessages message : range.messages()) {
+                var metadata = new DeliveryMetadata(
+                        delivery.topic(),
+                        range.queueId(),
+                        message.offset(),
+                        message.timestampMillis(),
+                        Optional.of(range.receiptHandles().apply(message.offset())),
+                        range.attempt(),
+                        invisible);
+                responses.add(encoder.encodeResponse(message.bytes(), metadata));
+            }
+        }
+    }
+
     public void ack(CallContext context, AckMessageRequest request, ResponseSink sink) {
         List<AckMessageEntry> entries = request.getEntriesList();
-        List<String> handles =
-                entries.stream().map(AckMessageEntry::getReceiptHandle).toList();
+        List<AckRange> ranges = entries.stream()
+                .map(entry -> new AckRange(entry.getReceiptHandle(), Math.max(1, RangeDelivery.count(entry))))
+                .toList();
         GroupTopic source = toGroupTopic(request.getGroup(), request.getTopic());
-        receiveAndAckApi.ack(context, source, handles, sink.unaryCallback(invalid -> ackResponse(entries, invalid)));
+        receiveAndAckApi.ack(context, source, ranges, sink.unaryCallback(invalid -> ackResponse(entries, invalid)));
     }
 
     private static AckMessageResponse ackResponse(List<AckMessageEntry> entries, BitSet invalid) {
         Code failure = invalid.cardinality() == entries.size() ? Code.INVALID_RECEIPT_HANDLE : Code.MULTIPLE_RESULTS;
         var response = AckMessageResponse.newBuilder().setStatus(Statuses.of(invalid.isEmpty() ? Code.OK : failure));
+        if (entries.stream().anyMatch(entry -> RangeDelivery.count(entry) > 0)) {
+            return response.build();
+        }
         for (int i = 0; i < entries.size(); i++) {
             response.addEntries(AckMessageResultEntry.newBuilder()
                     .setMessageId(entries.get(i).getMessageId())

@@ -265,6 +265,25 @@ public final class MessageEntry {
         };
     }
 
+    /** Returns the range as one batch, if the range is a whole compact batch that fits into {@code bytesMax}. */
+    Optional<StoredMessages.Batch> asWholeBatch(ConsecutiveMessageRange range, String topic, long bytesMax) {
+        if (format != Format.COMPACT) {
+            return Optional.empty();
+        }
+        CompactBatch batch = asCompactBatch();
+        int sizeBytes = CompactBatch.HEADER_BYTES + batch.metaBytes() + batch.bodiesBytes();
+        if (batch.count() != range.count() || sizeBytes > bytesMax) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = toPlainBatch(range, topic).command.bytes();
+        return Optional.of(new StoredMessages.Batch(
+                range.baseOffset(),
+                range.count(),
+                bytes,
+                Math.max(sizeBytes, bytes.remaining()),
+                range.timestampMillis()));
+    }
+
     /** Writes the {@link #sizeBytes} bytes of the command, as {@link LogEntry#writePayload} does. */
     public void writeTo(OutputStream target, byte[] scratch) throws IOException {
         // Only the payload is written, so the index, term and checksum do not matter.

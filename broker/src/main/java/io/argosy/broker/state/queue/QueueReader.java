@@ -79,7 +79,16 @@ public final class QueueReader {
      */
     public CompletableFuture<List<StoredMessage>> read(
             int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
-        return new ReadOperation(topicId, queueId, ranges, bytesMax).continueRead(List.of());
+        return new ReadOperation(topicId, queueId, ranges, bytesMax, false)
+                .continueRead(List.of())
+                .thenApply(messages ->
+                        messages.stream().map(StoredMessage.class::cast).toList());
+    }
+
+    /** Like {@link #read}, but does not split a compact batch if all its messages are read. */
+    public CompletableFuture<List<StoredMessages>> readBatches(
+            int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
+        return new ReadOperation(topicId, queueId, ranges, bytesMax, true).continueRead(List.of());
     }
 
     private final class ReadOperation {
@@ -89,11 +98,14 @@ public final class QueueReader {
         private final List<ConsecutiveMessageRange> ranges;
         private final SavedRowCursor savedRows;
         private final long bytesMax;
-        private final List<StoredMessage> messages = new ArrayList<>();
+        private final boolean wholeBatches;
+        private final List<StoredMessages> messages = new ArrayList<>();
         private long bytes;
         private int nextIndex;
 
-        ReadOperation(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
+        ReadOperation(
+                int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax, boolean wholeBatches) {
+            this.wholeBatches = wholeBatches;
             this.topicId = topicId;
             this.queueId = queueId;
             this.savedRows =
@@ -103,7 +115,7 @@ public final class QueueReader {
         }
 
         /** Uses the fetched and cached entries. A miss starts an asynchronous disk read that calls this again. */
-        CompletableFuture<List<StoredMessage>> continueRead(List<LogEntry> fetched) {
+        CompletableFuture<List<StoredMessages>> continueRead(List<LogEntry> fetched) {
             while (nextIndex < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange range = ranges.get(nextIndex);
                 Optional<MessageEntry> payload = fetchedEntry(fetched, range.logIndex())
@@ -145,7 +157,7 @@ public final class QueueReader {
             return row.map(found -> MessageEntry.of(found.payload()));
         }
 
-        private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange range) {
+        private CompletableFuture<List<StoredMessages>> fetch(ConsecutiveMessageRange range) {
             long index = range.logIndex();
             long near = range.isMultiQueue() ? MULTI_QUEUE_ENTRY_GAP_MAX : COALESCED_READ_ENTRY_GAP_MAX;
             boolean nearby =
@@ -180,6 +192,15 @@ public final class QueueReader {
         }
 
         private void collectMessages(ConsecutiveMessageRange range, MessageEntry entry) {
+            Optional<StoredMessages.Batch> whole = wholeBatches
+                    ? topics.topicIncludingDeleted(topicId)
+                            .flatMap(topic -> entry.asWholeBatch(range, topic.name(), bytesMax - bytes))
+                    : Optional.empty();
+            if (whole.isPresent()) {
+                bytes += whole.get().sizeBytes();
+                messages.add(whole.get());
+                return;
+            }
             Optional<String> targetGroup = entry.targetGroup();
             Optional<IntFunction<ByteBuffer>> byOrdinal = entry.messages(batch -> expander(range, batch));
             for (int i = 0;

@@ -13,14 +13,25 @@ import java.util.Optional;
  *     dead-letter queue; empty if it is for all groups
  */
 public record StoredMessage(
-        long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal, Optional<String> targetGroup) {
+        long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal, Optional<String> targetGroup)
+        implements StoredMessages {
+
+    @Override
+    public int count() {
+        return 1;
+    }
+
+    @Override
+    public int sizeBytes() {
+        return bytes.remaining();
+    }
 
     /** Returns whether the message was lost in a damaged backup. It then has no bytes, and every reader skips it. */
     public boolean isLost() {
         return bytes.capacity() == 0;
     }
 
-    /** Returns whether the message may be delivered to the consumer group. */
+    @Override
     public boolean isVisibleTo(String group) {
         return !isLost() && (targetGroup.isEmpty() || targetGroup.get().equals(group));
     }

@@ -34,8 +34,9 @@ class BacklogReadThrottleTest {
         long busy = pauseNanosAtLoad(10, 1000, 0.6);
         long full = pauseNanosAtLoad(10, 1000, 1);
 
-        assertThat(busy).isBetween(5 * READ_DURATION_NANOS, 15 * READ_DURATION_NANOS);
-        assertThat(full).isBetween(29 * READ_DURATION_NANOS, 30 * READ_DURATION_NANOS);
+        assertThat(busy).isBetween(full / 6, full / 2);
+        long longest = BacklogReadThrottle.PAUSE_TO_WORK_RATIO_MAX * READ_DURATION_NANOS;
+        assertThat(full).isBetween(longest * 29 / 30, longest);
         assertThat(pauseNanosAtLoad(10, 1000, 0.1)).isZero();
     }
 

@@ -1,0 +1,69 @@
+package io.argosy.client;
+
+import io.argosy.client.FetchedRangeDecoder.CorruptRangeException;
+import io.argosy.client.ReceiveAndAckRpcs.MessageHandle;
+import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
+import io.argosy.client.internal.FetchedMessageRange;
+import io.argosy.proto.v1.LeasedRun;
+import io.argosy.proto.v1.RangeReceiveResponse;
+import io.argosy.proto.v1.RangeStart;
+import io.argosy.wire.grpc.ByteStringArrayView;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The messages of one receive request, and their leases.
+ *
+ * @param probe whether the broker is testing the consumer with one of the messages
+ */
+record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, boolean probe) {
+
+    static ReceiveResult decode(TopicLocation location, List<RangeReceiveResponse> responses)
+            throws CorruptRangeException {
+        var result = new ReceiveResult(
+                new ArrayList<>(), new ArrayList<>(), responses.stream().anyMatch(RangeReceiveResponse::getProbe));
+        QueueRef queue = null;
+        for (RangeReceiveResponse response : responses) {
+            if (response.hasMessage()) {
+                var message = new DeliveredMessage(response.getMessage(), location.brokerGroup());
+                result.ranges.add(new LeasedRange(
+                        MessageHandle.of(message), message.queueOffset(), message.deliveryAttempt(), true));
+                result.add(message);
+            }
+            for (LeasedRun run : response.getRunsList()) {
+                if (run.hasStart()) {
+                    RangeStart start = run.getStart();
+                    queue = new QueueRef(location.topic(), location.brokerGroup(), start.getQueueId());
+                    var handle = new MessageHandle(location, "", start.getReceiptHandle());
+                    result.ranges.add(
+                            new LeasedRange(handle, start.getOffset(), start.getAttempt(), response.getAckPromptly()));
+                } else if (queue == null) {
+                    throw new CorruptRangeException("the first run has no receipt handle");
+                }
+                result.add(run, queue);
+            }
+        }
+        return result;
+    }
+
+    private void add(LeasedRun run, QueueRef queue) throws CorruptRangeException {
+        long offset = lastRange().endOffset();
+        long millis = run.getTimestampMillis();
+        if (run.hasMessage()) {
+            add(new LazyPulledMessage(queue, offset, millis, ByteStringArrayView.of(run.getMessage())));
+        } else {
+            var batch =
+                    new FetchedMessageRange(offset, 0, run.getCount(), millis, ByteStringArrayView.of(run.getBatch()));
+            FetchedRangeDecoder.of(batch, queue).next(run.getCount()).forEach(this::add);
+        }
+    }
+
+    private void add(ReceivedMessage message) {
+        lastRange().add(message);
+        messages.add(message);
+    }
+
+    private LeasedRange lastRange() {
+        return ranges.get(ranges.size() - 1);
+    }
+}
