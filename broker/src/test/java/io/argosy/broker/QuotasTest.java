@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.protocol.stream.ProduceLimits;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.SendReceipt;
@@ -54,6 +55,7 @@ class QuotasTest {
                 User.newBuilder().setName("noisy").setMessagesIn(5),
                 User.newBuilder().setName("quiet").setMessagesIn(1_000_000),
                 User.newBuilder().setName("streams").setMessagesIn(20).setMessagesOut(20),
+                User.newBuilder().setName("ranges").setMessagesOut(20),
                 User.newBuilder().setName("eager").setMessagesIn(5),
                 User.newBuilder().setName("narrow").setConnections(1));
         users.forEach(user -> user.setSuperuser(true));
@@ -103,6 +105,21 @@ class QuotasTest {
 
     private static Message message(String topic) {
         return Message.builder(topic, new byte[10]).queueIndex(0).build();
+    }
+
+    @Test
+    void everyMessageOfADeliveredBatchCountsAgainstTheQuota() {
+        try (ArgosyClient client = client("ranges")) {
+            sendBatch(client, "pushed", 30);
+            client.pushConsumer("pushing")
+                    .subscribe("pushed")
+                    .concurrency(64)
+                    .listener(message -> ConsumeResult.SUCCESS)
+                    .build();
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(readQuotaMetric("slowed", "ranges", "messages-out"))
+                            .isPositive());
+        }
     }
 
     @Test

@@ -65,8 +65,10 @@ final class ListenerExecutor implements Executor {
                 return;
             }
             startTask();
+            if (i > 0) {
+                Thread.interrupted(); // An interrupt of the previous call must not affect this one.
+            }
             call.run();
-            Thread.interrupted(); // An interrupt of one call must not affect the next.
         }
     }
 }

@@ -60,9 +60,6 @@ public final class PushConsumer implements AutoCloseable {
 
     private static final int RESPONSE_BYTES_MAX = 4 << 20;
 
-    /** The estimated size of a message without its body. */
-    private static final int MESSAGE_OVERHEAD_BYTES = 256;
-
     /**
      * The shortened long-polling timeout that is used while other receive requests wait for cache space. A receive
      * request keeps its reserved space until it returns, so a long wait would block the others.
@@ -195,9 +192,6 @@ public final class PushConsumer implements AutoCloseable {
          */
         private String attemptId = UUID.randomUUID().toString();
 
-        /** The average size of the messages in the last response. */
-        private int messageBytes = 1;
-
         private int reservedCacheSlots;
         private int reservedBytes;
         private long requestedAtNanos;
@@ -217,9 +211,7 @@ public final class PushConsumer implements AutoCloseable {
             if (!closed) {
                 // Long polls on idle topics must leave half of the cache free.
                 reservedBytes = (int) Math.max(1, Math.min(RESPONSE_BYTES_MAX, cacheBytesMax / 2 / loopCount()));
-                // The broker would lease more messages than fit, only to release them again.
-                int fitting = Math.max(1, reservedBytes / messageBytes);
-                prefetch.reserve(Math.min(fitting, nextReceiveBatchSize()), reservedBytes, this::receive);
+                prefetch.reserve(nextReceiveBatchSize(), reservedBytes, this::receive);
                 if (prefetch.isWaitingForMemory()) {
                     batches.flush();
                 }
@@ -261,7 +253,6 @@ public final class PushConsumer implements AutoCloseable {
             topicMissing = false;
             if (!messages.isEmpty()) {
                 attemptId = UUID.randomUUID().toString();
-                messageBytes = MESSAGE_OVERHEAD_BYTES + (int) (bytes / messages.size());
             }
             long nowNanos = link.nanoTime();
             result.ranges().forEach(range -> leases.startRenewing(range, nowNanos));

@@ -62,6 +62,10 @@ final class LeasedMessageLoader {
         return memoryExhausted;
     }
 
+    long bytes() {
+        return bytes;
+    }
+
     int messageCount() {
         return messageCount;
     }

@@ -168,17 +168,27 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             return;
         }
         BitSet invalid = new BitSet();
+        // A simple consumer waits for the response, and a FIFO topic waits for the commit.
+        boolean mayWait = !subscription.subscription.isFifo();
         for (int i = 0; i < ranges.size(); i++) {
             AckRange range = ranges.get(i);
             Optional<ReceiptHandle> first = ReceiptHandle.decode(range.receiptHandle(), consumeService.brokerGroup());
             invalid.set(i, first.isEmpty() || !ack(first.get(), range.count(), subscription));
+            mayWait &= first.isPresent() && first.get().autoRenew();
         }
         subscription.wake();
-        respondAfterCommit(invalid, completion);
+        if (mayWait && invalid.isEmpty()) {
+            consumeService.replicator().onSharedCommit(commitListener(() -> completion.complete(invalid), completion));
+        } else {
+            respondAfterCommit(invalid, completion);
+        }
     }
 
     /** Acknowledges each message of a range whose handle is valid, and returns whether all handles were. */
     private boolean ack(ReceiptHandle first, int count, ActiveSubscription subscription) {
+        if (count > 1 && subscription.subscription.leases.ackRange(first, count, consumeService.nowMillis())) {
+            return true;
+        }
         boolean valid = true;
         for (int i = 0; i < count; i++) {
             valid &= ack(first.plus(i), subscription);
@@ -240,7 +250,11 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      * only for idempotent requests, because the request is retried at the next leader if the outcome is unknown.
      */
     private void afterCommit(Runnable callback, PendingRequest completion) {
-        consumeService.replicator().onCommit(outcome -> {
+        consumeService.replicator().onCommit(commitListener(callback, completion));
+    }
+
+    private static Consumer<Outcome<?>> commitListener(Runnable callback, PendingRequest completion) {
+        return outcome -> {
             if (outcome.isDone()) {
                 callback.run();
             } else if (outcome.isBusy()) {
@@ -248,7 +262,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             } else {
                 completion.notLeader();
             }
-        });
+        };
     }
 
     /** Required before treating a receipt handle as invalid, because a newer leader may have issued it. */

@@ -288,7 +288,17 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         // ID, its key would be 0, so use the lease's unique number (nonce) instead.
         long key = receiveAttemptKey == 0 && autoRenew ? nonce : receiveAttemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
-                messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
+                fittingMessages(), clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
+    }
+
+    /** Estimates how many messages fit into a response with ranges, because surplus leases are undone one by one. */
+    private int fittingMessages() {
+        int messageBytes = activeSubscription.orElseThrow().averageMessageBytes;
+        if (batchBytesMax == 0 || messageBytes == 0) {
+            return messagesMax;
+        }
+        long fitting = Math.min(batchBytesMax, memory.expectedBytes()) / (messageBytes + messageBytes / 8);
+        return (int) Math.max(1, Math.min(messagesMax, fitting));
     }
 
     private void awaitMemory() {
@@ -448,6 +458,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         boolean delivered = loaded.messageCount() > 0
                 && completion.completeUnlessCancelled(new Delivery(clientTopic, ranges, ackPromptly, probe));
         if (delivered) {
+            activeSubscription.orElseThrow().averageMessageBytes = (int) (loaded.bytes() / loaded.messageCount());
             consumeService.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
         }
         memory.release();

@@ -30,14 +30,19 @@ final class ResponseMemoryReservation {
         this.budget = budget;
     }
 
+    /** Returns how much {@link #reserve} would try to reserve now. */
+    long expectedBytes() {
+        return neededBytes > 0
+                ? neededBytes
+                : budget.suggestedReservationBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
+    }
+
     /** Reserves memory. Returns false if none is available; the caller must then call {@link #await}. */
     boolean reserve() {
         if (reservedBytes > 0) {
             return true;
         }
-        long bytes = neededBytes > 0
-                ? neededBytes
-                : budget.suggestedReservationBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
+        long bytes = expectedBytes();
         if (!budget.tryReserve(bytes)) {
             // Try a smaller reservation, which suffices if the messages are small.
             bytes = Math.min(bytes, ByteBudget.SMALL_RESERVATION_BYTES_MAX);

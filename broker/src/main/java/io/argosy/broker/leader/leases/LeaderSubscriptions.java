@@ -87,6 +87,10 @@ public final class LeaderSubscriptions {
         public final SubscriptionDispatcher subscription;
         private final String topicName;
         public final Deque<WaitingRequest> waiters = new ArrayDeque<>();
+
+        /** The average message size in the latest response; 0 if unknown. Worker threads write it. */
+        public volatile int averageMessageBytes;
+
         private final Map<Integer, Long> pendingEndOffsets = new HashMap<>();
         private final List<Runnable> onOpenCallbacks = new ArrayList<>();
         private boolean open;

@@ -36,6 +36,7 @@ public final class ProgressReplicator {
     /** A change with an error text counts as this many changes, because the text can have up to 900 bytes. */
     private static final int FAILURE_TEXT_CHANGE_WEIGHT = 10;
 
+    private static final long SHARED_COMMIT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final CommandProposer proposer;
@@ -48,6 +49,10 @@ public final class ProgressReplicator {
     private Optional<InFlightEntry> inFlight = Optional.empty();
     private Optional<EventLoop.Timer> lingerTimer = Optional.empty();
     private boolean urgent;
+
+    /** The earliest time for the next entry that only listeners of {@link #onSharedCommit} wait for. */
+    private long nextSharedCommitNanos;
+
     private Optional<Runnable> idleCallback = Optional.empty();
     private Runnable onCommitUncertain = () -> {};
 
@@ -55,6 +60,7 @@ public final class ProgressReplicator {
         this.proposer = proposer;
         this.loop = loop;
         this.clock = clock;
+        this.nextSharedCommitNanos = loop.nanoTime();
     }
 
     /** Sets the listener for an uncertain commit, after which memory may differ from the replicated state. */
@@ -108,6 +114,18 @@ public final class ProgressReplicator {
         pendingListeners.add(listener);
     }
 
+    /** Like {@link #onCommit}, but under load waits up to 5 ms, so that more requests share an fsync. */
+    public void onSharedCommit(Consumer<Outcome<?>> listener) {
+        if (pendingChanges.isEmpty() || loop.nanoTime() - nextSharedCommitNanos >= 0) {
+            onCommit(listener);
+            return;
+        }
+        if (pendingListeners.isEmpty()) {
+            proposeAt(nextSharedCommitNanos);
+        }
+        pendingListeners.add(listener);
+    }
+
     /** Returns the retryable error for requests that arrive while {@link #isOverloaded} is true. */
     public static BrokerError overloadError() {
         return BrokerError.retryLater("too many changes are waiting to be replicated");
@@ -149,18 +167,24 @@ public final class ProgressReplicator {
 
     private void startLingerTimer() {
         if (lingerTimer.isEmpty()) {
-            lingerTimer = Optional.of(
-                    loop.scheduleAt(loop.nanoTime() + ConsumeConfig.LEASE_REPLICATION_LINGER.toNanos(), () -> {
-                        lingerTimer = Optional.empty();
-                        urgent = true;
-                    }));
+            proposeAt(loop.nanoTime() + ConsumeConfig.LEASE_REPLICATION_LINGER.toNanos());
         }
+    }
+
+    private void proposeAt(long nanoTime) {
+        lingerTimer.ifPresent(EventLoop.Timer::cancel);
+        lingerTimer = Optional.of(loop.scheduleAt(nanoTime, () -> {
+            lingerTimer = Optional.empty();
+            urgent = true;
+        }));
     }
 
     private void propose() {
         lingerTimer.ifPresent(EventLoop.Timer::cancel);
         lingerTimer = Optional.empty();
         urgent = false;
+        // A single listener shows that there is nothing to share.
+        nextSharedCommitNanos = loop.nanoTime() + (pendingListeners.size() > 1 ? SHARED_COMMIT_INTERVAL_NANOS : 0);
         List<QueueChange> changes = pendingChanges;
         pendingChanges = new ArrayList<>();
         int fitting = countChangesFittingOneEntry(changes);

@@ -10,10 +10,36 @@ import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.protocol.ConsumerFailureText;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProgressReplicatorTest {
+
+    @Test
+    void acknowledgementsWaitToShareAnEntryOnlyUnderLoad() {
+        LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
+        ManualLoop loop = new ManualLoop();
+        ProgressReplicator replicator = new ProgressReplicator(leader.proposer, loop, loop);
+        loop.onIterationEnd(replicator::flush);
+        List<Boolean> committed = new ArrayList<>();
+        for (int concurrent : new int[] {1, 1, 2, 1, 1}) {
+            for (int i = 0; i < concurrent; i++) {
+                replicator.enqueue(new GroupQueueKey("g", 1, 0), new ProgressChange.Acked(0, 1));
+                replicator.onSharedCommit(outcome -> committed.add(outcome.isDone()));
+            }
+            replicator.flush();
+            loop.runUntilIdle();
+        }
+        assertThat(committed).hasSize(4);
+        int entries = leader.raft.entries().size();
+
+        loop.advance(Duration.ofMillis(5));
+
+        assertThat(committed).hasSize(6).containsOnly(true);
+        assertThat(leader.raft.entries()).hasSize(entries + 1);
+    }
 
     @Test
     void longFailureReasonsAreSplitAcrossLogEntries() {
