@@ -33,14 +33,16 @@ public interface Publisher {
      * @param senderId the deduplication ID of a producer that uses RocketMQ's remoting protocol, and 0 for other
      *     producers. Such a producer's client ID cannot serve this purpose, because it differs between replicas. A
      *     nonzero value also selects the remoting protocol's rules for validating message attributes.
+     * @param producerName the producer's name if the application chose the message IDs, and otherwise empty. Such IDs are
+     *     deduplicated per user, name and topic, for the topic's deduplication window.
      */
-    record SendRequest(List<ByteBuffer> messages, long senderId, QueueSelection queueSelection) {}
+    record SendRequest(List<ByteBuffer> messages, long senderId, QueueSelection queueSelection, String producerName) {}
 
     /**
      * The outcome of a send.
      *
      * @param messages the results in the order of the request
-     * @param fifoQueueCount the number of queues over which the topic spreads message groups (ordering keys). A producer
+     * @param fifoQueueCount the number of queues over which the topic spreads message groups or priorities. A producer
      *     needs this number to batch ordered messages by queue. It is 0 if the topic does not accept such batches.
      */
     record SendResult(List<MessageResult> messages, int fifoQueueCount) {}

@@ -92,13 +92,16 @@ public final class AtomicSend {
     /**
      * Adds a message to send. Messages for one queue are stored in the order in which they were added.
      *
-     * @throws IllegalArgumentException if the message is delayed
+     * @throws IllegalArgumentException if the message is delayed or has an {@link Message.Builder#id ID}
      * @throws IllegalStateException if this atomic send was already sent
      */
     public AtomicSend add(Message message) {
         requireUnsent();
         if (message.deliverAt().isPresent() || message.deliverAfter().isPresent()) {
             throw new IllegalArgumentException("a delayed message cannot be part of an atomic send");
+        }
+        if (message.id().isPresent()) {
+            throw new IllegalArgumentException("a message whose ID the application chose cannot be part of an atomic send");
         }
         messages.add(message.withTraceContext());
         return this;

@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import java.util.OptionalInt;
 import com.google.protobuf.CodedInputStream;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
@@ -71,6 +72,12 @@ final class CompactBatchMessage extends ReceivedMessage {
     public Optional<String> tag() {
         SystemProperties system = systemProperties();
         return system.hasTag() ? Optional.of(system.getTag()) : Optional.empty();
+    }
+
+    @Override
+    public OptionalInt priority() {
+        SystemProperties system = systemProperties();
+        return system.hasPriority() ? OptionalInt.of(system.getPriority()) : OptionalInt.empty();
     }
 
     @Override

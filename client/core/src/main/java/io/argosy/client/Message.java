@@ -33,6 +33,8 @@ public final class Message {
     private final Optional<String> messageGroup;
     private final Optional<Instant> deliverAt;
     private final Optional<Duration> deliverAfter;
+    private final OptionalInt priority;
+    private final Optional<String> id;
 
     private Message(Builder builder) {
         this.topic = builder.topic;
@@ -45,6 +47,8 @@ public final class Message {
         this.messageGroup = Optional.ofNullable(builder.messageGroup);
         this.deliverAt = Optional.ofNullable(builder.deliverAt);
         this.deliverAfter = Optional.ofNullable(builder.deliverAfter);
+        this.priority = builder.priority;
+        this.id = Optional.ofNullable(builder.id);
     }
 
     /** Returns a message that has only a topic and a body. */
@@ -132,6 +136,8 @@ public final class Message {
         this.messageGroup = other.messageGroup;
         this.deliverAt = other.deliverAt;
         this.deliverAfter = other.deliverAfter;
+        this.priority = other.priority;
+        this.id = other.id;
     }
 
     /** Returns the index of the chosen queue in {@link ArgosyClient#queues}, if one was set. */
@@ -159,6 +165,22 @@ public final class Message {
         return deliverAfter;
     }
 
+    /** Returns the priority, if one was set. */
+    public OptionalInt priority() {
+        return priority;
+    }
+
+    /** Returns the time to live, if a valid one was set. */
+    public Optional<Duration> ttl() {
+        long millis = MessageAttributeRules.parseTtlMillis(properties.getOrDefault(MessageAttributeRules.TTL_PROPERTY, ""));
+        return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
+    }
+
+    /** Returns the message ID, if the application chose one. */
+    public Optional<String> id() {
+        return id;
+    }
+
     /** Builds a {@link Message}. Not thread-safe. */
     public static final class Builder {
         /**
@@ -177,6 +199,8 @@ public final class Message {
         private @Nullable String messageGroup;
         private @Nullable Instant deliverAt;
         private @Nullable Duration deliverAfter;
+        private OptionalInt priority = OptionalInt.empty();
+        private @Nullable String id;
 
         private Builder(String topic, ByteBuffer body) {
             this.topic = topic;
@@ -258,8 +282,52 @@ public final class Message {
             return this;
         }
 
-        /** Creates the message. The producer validates its size and attributes when it is sent. */
+        /**
+         * Sets the priority, from 0; higher is more urgent. Priority topics require a priority, and other topics reject
+         * it. Each queue of such a topic is one level, and priorities above the highest level share that level. A message
+         * with a priority cannot have a delay, message group, queue index, partition key or transaction.
+         */
+        public Builder priority(int value) {
+            priority = OptionalInt.of(ArgumentChecks.requireInRange(value, 0, Integer.MAX_VALUE, "priority"));
+            return this;
+        }
+
+        /**
+         * Sets the time to live, from 1 ms to 366 days, in place of the topic's default. It counts from the moment at
+         * which the message becomes deliverable, so after its delay or the commit of its transaction. Push and simple
+         * consumers never receive an expired message. The time is sent as the user property {@code ARGOSY_TTL_MS}.
+         */
+        public Builder ttl(Duration time) {
+            if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofMillis(MessageAttributeRules.TTL_MILLIS_MAX)) > 0) {
+                throw new IllegalArgumentException("the time to live must be from 1 ms to 366 days, not " + time);
+            }
+            return property(MessageAttributeRules.TTL_PROPERTY, Long.toString(time.toMillis()));
+        }
+
+        /**
+         * Sets the message ID, of at most 255 bytes in UTF-8. Only a {@link Producer.Builder#name named producer} can send
+         * such a message, and not in a transaction or an atomic send. If a producer of the same name and user has stored
+         * this ID in the topic within its deduplication window (10 minutes by default), the send succeeds and stores
+         * nothing, whatever the message contains.
+         *
+         * <p>Broker groups do not deduplicate against each other. The message therefore never fails over: its message
+         * group, queue index or partition key, or else its ID, selects one of the topic's writable broker groups. If those
+         * change between two sends, as they do after a broker group was down for two minutes, it can be stored twice.
+         */
+        public Builder id(String value) {
+            id = ArgumentChecks.requireIdentifier(value, "the message ID");
+            return this;
+        }
+
+        /**
+         * Creates the message. The producer validates its size and attributes when it is sent.
+         *
+         * @throws IllegalArgumentException if the message has a priority and a setting that excludes one
+         */
         public Message build() {
+            if (priority.isPresent() && (deliverAt != null || deliverAfter != null || messageGroup != null || partitionKey != null || queueId.isPresent())) {
+                throw new IllegalArgumentException("a message with a priority cannot have a delay, a message group, a queue index or a partition key");
+            }
             return new Message(this);
         }
     }

@@ -44,13 +44,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The producer buffers messages and sends them in batches. It retries a batch with the same sequence number until
  * the batch is acknowledged or rejected, or the {@link Builder#deliveryTimeout delivery timeout} expires. The cluster
- * deduplicates these retries. It does not deduplicate a message that the application sends again; see
- * {@link ArgosyException} for when that is safe.
+ * deduplicates these retries. It does not deduplicate a message that the application sends again, unless the
+ * message has an {@link Message.Builder#id ID}; see {@link ArgosyException} for when that is safe.
  *
  * <p>Messages for one queue, or of one message group, are stored in the order in which this producer accepted them,
  * even across failures. A message whose send failed may be missing from that sequence. Messages without a queue index,
  * partition key or message group are distributed over the topic's queues. The first few messages with a message group
- * are sent individually, and later ones in batches.
+ * are sent individually, and later ones in batches. Messages with a priority are ordered only within that priority, and
+ * messages with an ID only among themselves or within their message group.
  *
  * <p>After {@code TOPIC_NOT_FOUND}, the producer refreshes the topic's route and retries for about 3 s, unless the
  * lookup confirms that the topic does not exist. If a retry on the new route could duplicate or reorder messages, the
@@ -289,6 +290,12 @@ public final class Producer implements AutoCloseable {
         if (closed) {
             throw new ArgosyException.Closed("the producer is closed");
         }
+        if (message.id().isPresent() && options.name().isEmpty()) {
+            throw new ArgosyException.Refused("a message with an ID needs a named producer; call Producer.Builder.name", Code.ILLEGAL_MESSAGE_ID_VALUE);
+        }
+        if (half && (message.id().isPresent() || message.priority().isPresent())) {
+            throw new ArgosyException.Refused("a transactional message cannot have a priority, or an ID that the application chose", Code.UNSUPPORTED_VALUE);
+        }
         int bodyBytes = message.body().remaining();
         checkBodySize(bodyBytes);
         int messageBytes = bodyBytes + validateAndMeasureAttributes(message);
@@ -488,11 +495,22 @@ public final class Producer implements AutoCloseable {
         private int requestsInFlightMax = 8;
         private long bytesInFlightMax = 4L << 20;
         private Compression compression = Compression.NONE;
+        private Optional<String> name = Optional.empty();
         private Optional<TransactionChecker> checker = Optional.empty();
         private Set<String> transactionTopics = Set.of();
 
         Builder(ArgosyClient client) {
             this.client = client;
+        }
+
+        /**
+         * Names the producer, so that it can send messages with {@link Message.Builder#id IDs that the application
+         * chooses}. All producers of one user that have the same name share their IDs, also across restarts. The name has
+         * at most 255 bytes in UTF-8, and does not affect other messages.
+         */
+        public Builder name(String value) {
+            name = Optional.of(ArgumentChecks.requireIdentifier(value, "the producer name"));
+            return this;
         }
 
         /**
@@ -562,7 +580,7 @@ public final class Producer implements AutoCloseable {
 
         /**
          * Sets the compression of message bodies. The default is {@link Compression#NONE}. Delayed and transactional
-         * messages are never compressed.
+         * messages, and messages with an {@link Message.Builder#id ID}, are never compressed.
          */
         public Builder compression(Compression how) {
             compression = how;
@@ -596,7 +614,7 @@ public final class Producer implements AutoCloseable {
                             deliveryTimeout,
                             requestsInFlightMax,
                             bytesInFlightMax,
-                            compression.codec()),
+                            compression.codec(), name),
                     checker,
                     transactionTopics);
         }

@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import java.util.OptionalInt;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.MessageBodyDecoder;
@@ -45,6 +46,12 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
     @Override
     public Optional<String> tag() {
         return systemProperties().hasTag() ? Optional.of(systemProperties().getTag()) : Optional.empty();
+    }
+
+    @Override
+    public OptionalInt priority() {
+        SystemProperties system = systemProperties();
+        return system.hasPriority() ? OptionalInt.of(system.getPriority()) : OptionalInt.empty();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import java.util.OptionalInt;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
@@ -85,6 +86,9 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
 
     /** Returns the message group, if there is one. Messages of one message group are delivered sequentially. */
     public abstract Optional<String> messageGroup();
+
+    /** Returns the priority that the producer set, if any. It can exceed the topic's highest level. */
+    public abstract OptionalInt priority();
 
     /** Returns the time at which the producer created the message, by the producer's clock. */
     public abstract Instant bornAt();

@@ -52,14 +52,15 @@ public final class SendReceipt {
         this.transactionId = transactionId;
     }
 
-    /** Returns the unique message ID that the producer assigned, which consumers see too. It is formatted on demand. */
+    /** Returns the message ID, which consumers see too. An ID that the producer assigned is formatted on demand. */
     public String messageId() {
         return id.toString();
     }
 
     /**
-     * Returns the queue of the message. For a message with a message group, the cluster chooses the queue, so only the
-     * topic and broker group are known and the queue ID is -1.
+     * Returns the queue of the message. With a message group or a priority, the cluster chooses the queue, so only the
+     * topic and broker group are known and the queue ID is -1. For a duplicate of a {@link Message.Builder#id chosen ID},
+     * the queue and the offset are those of the original.
      */
     public QueueRef queue() {
         return queue;

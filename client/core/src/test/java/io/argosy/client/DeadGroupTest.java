@@ -160,6 +160,37 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
+    void priorityMessagesFailOver() {
+        sendMessagesAndAwait();
+        failingHost().freeze();
+        var sends = startSends(number -> normalMessage(number).priority(number % 5));
+        failingHost().kill();
+
+        assertWithin(Duration.ofSeconds(5), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).containsExactly("g2");
+    }
+
+    @Test
+    void chosenIdAlwaysGoesToTheSameBrokerGroup() {
+        producer = client.producer().name("relay").buffer(1 << 20, Duration.ZERO).build();
+        var first = startSends(number -> normalMessage(number).id("id" + number));
+        assertWithin(Duration.ofSeconds(5), () -> areAllDone(first));
+        // The simulated brokers ignore the name, as older brokers do.
+        assertThatThrownBy(first.get(0)::join).hasMessageContaining("does not support named producers");
+
+        failingHost().kill();
+        var second = startSends(number -> normalMessage(number).id("id" + number));
+        assertThat(time.awaitWithin(Duration.ofSeconds(15), () -> areAllDone(second))).isFalse();
+        failingHost().start();
+        assertWithin(Duration.ofSeconds(10), () -> areAllDone(second));
+        assertThat(individualIds(firstGroup)).isNotEmpty().doesNotContainAnyElementsOf(individualIds(secondGroup));
+    }
+
+    private static List<String> individualIds(SimulatedGroup group) {
+        return group.sendLog().storedMessages().stream().map(message -> message.getSystemProperties().getMessageId()).toList();
+    }
+
+    @Test
     void readOnlyQueuesAreUsedAgainOnceTheyBecomeWritable() {
         List<CompletableFuture<SendReceipt>> sends = sendMessagesAndAwait();
         cluster.setDraining(firstGroup);

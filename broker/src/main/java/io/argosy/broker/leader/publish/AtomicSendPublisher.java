@@ -105,7 +105,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 if (!scan.scan(request.messages().get(i))) {
                     return error(ErrorCode.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
                 }
-                var message = new IncomingMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
+                var message = new IncomingMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false, features);
                 Optional<BrokerError> broken = message.error.or(() -> message.condition.flatMap(condition -> error(
                         ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
                 if (broken.isPresent()) {
@@ -147,7 +147,8 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 return;
             }
             String name = names.next();
-            resolver.resolve(context, name, TopicType.NORMAL, found -> {
+            boolean hasPriorities = messages.stream().anyMatch(message -> message.hasPriority() && message.topicName.equals(name));
+            resolver.resolve(context, name, hasPriorities ? TopicType.PRIORITY : TopicType.NORMAL, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     topics.put(name, topic.result());
                     resolveNextTopic(names);
@@ -161,7 +162,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             int any = roundRobinCounter.getAndIncrement();
             for (IncomingMessage message : messages) {
                 TopicView topic = Objects.requireNonNull(topics.get(message.topicName));
-                Optional<BrokerError> misplaced = MessageValidator.typeMismatch(message.isOrdered(), topic);
+                Optional<BrokerError> misplaced = MessageValidator.typeMismatch(message.topicType, topic);
                 if (misplaced.isPresent()) {
                     completion.reject(misplaced.get());
                     return;
@@ -169,6 +170,8 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 message.topicId = topic.topicId();
                 if (message.isOrdered()) {
                     message.queueId = topic.queueOfMessageGroup(message.messageGroupHash);
+                } else if (message.hasPriority()) {
+                    message.queueId = topic.queueOfPriority(message.priority);
                 } else if (!topic.hasQueue(message.queueId)) {
                     message.queueId = Integer.remainderUnsigned(any, topic.queueCount());
                 }

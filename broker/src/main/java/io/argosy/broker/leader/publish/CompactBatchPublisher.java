@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.state.message.SystemPropertyReader;
 import static io.argosy.broker.leader.publish.MessageValidator.error;
 import static io.argosy.server.listener.ClientListenerFactory.BODY_BYTES_MAX;
 import static io.argosy.server.listener.ClientListenerFactory.REQUEST_BYTES_MAX;
@@ -74,20 +75,21 @@ public record CompactBatchPublisher(
     private void publish(
             Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
         ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
-        Optional<BrokerError> invalid = validate(payload, () -> topics.rejection(caller, topic))
+        Optional<BrokerError> invalid = validate(payload, topic, () -> topics.rejection(caller, topic))
                 .or(() -> checkVersion(CompactBatch.of(payload)));
         if (invalid.isPresent()) {
             completion.reject(invalid.get());
             return;
         }
-        boolean hasGroups = CompactBatch.of(payload).hasMessageGroups();
-        topics.resolve(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
+        CompactBatch batch = CompactBatch.of(payload);
+        TopicType type = MessageValidator.topicTypeFor(batch.hasMessageGroups(), SystemPropertyReader.hasPriorities(batch));
+        topics.resolve(caller, topic, type, found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
-                // A FIFO topic requires ordering keys, so reject a batch without them. Whether the keys belong to the
+                // Reject a batch without the message groups or priorities that its topic needs. Whether they map to the
                 // batch's queue is checked later, when its log entry is applied.
-                MessageValidator.typeMismatch(false, open.result())
-                        .filter(rejection -> !hasGroups)
-                        .or(() -> checkDelay(CompactBatch.of(payload), open.result()))
+                MessageValidator.typeMismatch(type, open.result())
+                        .filter(rejection -> type == TopicType.NORMAL)
+                        .or(() -> checkDelay(batch, open.result()))
                         .ifPresentOrElse(
                                 completion::reject,
                                 () -> propose(caller, open.result(), bytes, batchAt, payload, completion));
@@ -103,7 +105,7 @@ public record CompactBatchPublisher(
         return new RequestWriter(
                 caller,
                 topic,
-                shares ? topics.writableTopic(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
+                shares ? topics.writableTopic(caller, topic).filter(found -> found.type() == TopicType.NORMAL) : Optional.empty());
     }
 
     /**
@@ -134,15 +136,19 @@ public record CompactBatchPublisher(
             if (sharedTopic.isEmpty()
                     || partBytes > COMBINABLE_BATCH_BYTES_MAX
                     || !CompactBatch.declaresVersion1(bytes, batchAt, batchBytes)) {
-                flush();
-                CompactBatchPublisher.this.publish(caller, topic, bytes, batchAt, batchBytes, completion);
+                publishAlone(bytes, batchAt, batchBytes, completion);
                 return;
             }
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
             // The permission to publish was already checked for the whole request.
-            Optional<BrokerError> invalid = validate(payload, Optional::empty);
+            Optional<BrokerError> invalid = validate(payload, topic, Optional::empty);
             if (invalid.isPresent()) {
                 completion.reject(invalid.get());
+                return;
+            }
+            CompactBatch batch = CompactBatch.of(payload);
+            if (SystemPropertyReader.hasPriorities(batch)) {
+                publishAlone(bytes, batchAt, batchBytes, completion);
                 return;
             }
             if (sizeBytes + partBytes > COMBINED_ENTRY_BYTES_MAX) {
@@ -150,9 +156,14 @@ public record CompactBatchPublisher(
             }
             CompactBatch.writeTimestampAndTopicId(
                     bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
-            batches.add(CompactBatch.of(payload));
+            batches.add(batch);
             completions.add(completion);
             sizeBytes += partBytes;
+        }
+
+        private void publishAlone(byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
+            flush();
+            CompactBatchPublisher.this.publish(caller, topic, bytes, batchAt, batchBytes, completion);
         }
 
         @Override
@@ -189,7 +200,7 @@ public record CompactBatchPublisher(
      * @param authorization the permission check. It runs before any work that can cost much more than reading the
      *     payload, such as decompression.
      */
-    private static Optional<BrokerError> validate(ByteBuffer payload, Supplier<Optional<BrokerError>> authorization) {
+    private Optional<BrokerError> validate(ByteBuffer payload, String topic, Supplier<Optional<BrokerError>> authorization) {
         CompactBatch.CheckResult checked = CompactBatch.check(payload);
         if (checked instanceof CompactBatch.CheckResult.Invalid invalid) {
             return error(ErrorCode.MESSAGE_CORRUPTED, invalid.problem());
@@ -232,7 +243,7 @@ public record CompactBatchPublisher(
                 return error(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed");
             }
         }
-        return batch.hasAttributes() || batch.hasMessageGroups() ? checkAttributes(batch) : Optional.empty();
+        return batch.hasAttributes() || batch.hasMessageGroups() ? checkAttributes(batch, topic) : Optional.empty();
     }
 
     /**
@@ -246,7 +257,8 @@ public record CompactBatchPublisher(
                 : features.disabledReason(Feature.BATCH_VERSION_2).map(BrokerError::retryLater);
     }
 
-    private static Optional<BrokerError> checkAttributes(CompactBatch batch) {
+    private Optional<BrokerError> checkAttributes(CompactBatch batch, String topic) {
+ int priorities = 0;
         ProtoMessageValidator scan = new ProtoMessageValidator();
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
@@ -271,12 +283,15 @@ public record CompactBatchPublisher(
                         ErrorCode.MESSAGE_CORRUPTED,
                         "message " + cursor.ordinal() + " and its batch disagree about whether it has a message group");
             }
-            Optional<BrokerError> rejection = MessageValidator.checkAttributes(scan);
+            Optional<BrokerError> rejection = MessageValidator.checkAttributes(scan)
+                    .or(() -> MessageValidator.checkPriority(scan, batch.hasDelayedOrHalfMessages()))
+                    .or(() -> MessageValidator.checkFeatures(scan, topic, features));
             if (rejection.isPresent()) {
                 return rejection;
             }
+            priorities += scan.hasPriority() ? 1 : 0;
         }
-        return Optional.empty();
+        return priorities == 0 || priorities == batch.count() ? Optional.empty() : error(ErrorCode.MESSAGE_CORRUPTED, "only some messages of the batch have a priority");
     }
 
     private Optional<BrokerError> checkDelay(CompactBatch batch, TopicView topic) {
@@ -343,7 +358,7 @@ public record CompactBatchPublisher(
         if (outcome instanceof PublishOutcome.WrongQueue) {
             return new Outcome.Rejected<>(new BrokerError(
                     ErrorCode.ILLEGAL_MESSAGE_GROUP,
-                    "the message groups of the batch do not belong to that queue of topic " + topic.name()
+                    "the message groups or priorities of the batch do not belong to that queue of topic " + topic.name()
                             + "; send the messages individually"));
         }
         return outcome instanceof PublishOutcome.NoSuchQueue

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.command.TopicType;
 import static io.argosy.broker.state.message.ProtoMessageValidator.TYPE_TRANSACTION;
 
 import io.argosy.broker.api.BrokerError;
@@ -23,6 +25,9 @@ final class IncomingMessage {
     final int idLength;
     final int tagHash;
     final int messageGroupHash;
+    final int priority;
+    /** The type of the topics that accept the message. */
+    final TopicType topicType;
 
     /** The ID of the message's topic. It is set only for an atomic send, whose messages can go to several topics. */
     int topicId;
@@ -51,7 +56,7 @@ final class IncomingMessage {
      *
      * @param remoting whether the producer uses RocketMQ's remoting protocol, which has different validation rules
      */
-    IncomingMessage(ProtoMessageValidator scan, int indexInRequest, String topicName, boolean remoting) {
+    IncomingMessage(ProtoMessageValidator scan, int indexInRequest, String topicName, boolean remoting, FeatureLevel features) {
         this.indexInRequest = indexInRequest;
         this.topicName = topicName;
         bytes = scan.bytes();
@@ -61,9 +66,11 @@ final class IncomingMessage {
         idLength = scan.messageIdLength();
         tagHash = scan.tagHash();
         messageGroupHash = scan.messageGroupHash();
+        priority = scan.priority();
+        topicType = MessageValidator.topicTypeFor(messageGroupHash != 0, scan.hasPriority());
         queueId = scan.queueId();
         condition = releaseCondition(scan);
-        error = MessageValidator.validate(scan, remoting);
+        error = MessageValidator.validate(scan, remoting).or(() -> MessageValidator.checkFeatures(scan, topicName, features));
     }
 
     private static Optional<PendingReleaseCondition> releaseCondition(ProtoMessageValidator scan) {
@@ -82,6 +89,10 @@ final class IncomingMessage {
 
     boolean isOrdered() {
         return messageGroupHash != 0;
+    }
+
+    boolean hasPriority() {
+        return topicType == TopicType.PRIORITY;
     }
 
     MessageResult result() {

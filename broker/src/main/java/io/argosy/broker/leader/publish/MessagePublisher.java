@@ -1,5 +1,9 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.feature.Feature;
 import static io.argosy.broker.leader.publish.MessageValidator.error;
 
 import io.argosy.broker.api.BrokerError;
@@ -50,6 +54,7 @@ public final class MessagePublisher implements Publisher {
     private final SendBatcher batcher;
     private final PublishTopicResolver topics;
     private final DelayedMessageAdmission delayedMessageAdmission;
+    private final FeatureLevel features;
     private final InstantSource clock;
     private final AtomicInteger roundRobinCounter = new AtomicInteger();
 
@@ -61,6 +66,7 @@ public final class MessagePublisher implements Publisher {
         this.delayedMessageAdmission = delayedMessageAdmission;
         this.batcher = new SendBatcher(proposer, topics.gate(), clock);
         this.topics = topics;
+        this.features = delayedMessageAdmission.features();
         this.clock = clock;
     }
 
@@ -104,7 +110,7 @@ public final class MessagePublisher implements Publisher {
         }
 
         void start() {
-            Optional<BrokerError> rejection = readRequest();
+            Optional<BrokerError> rejection = readRequest().or(this::checkChosenIds);
             if (rejection.isPresent()) {
                 completion.reject(rejection.get());
             } else if (allRejected()) {
@@ -136,9 +142,20 @@ public final class MessagePublisher implements Publisher {
                 } else if (!scan.topicEquals(messages.get(0).bytes, topicPosition, topicLength)) {
                     return corruptionError("messages of one request must have the same topic");
                 }
-                messages.add(new IncomingMessage(scan, messages.size(), topicName, senderId != 0));
+                messages.add(new IncomingMessage(scan, messages.size(), topicName, senderId != 0, features));
             }
             return messages.isEmpty() ? corruptionError("the request has no message") : Optional.empty();
+        }
+
+        private Optional<BrokerError> checkChosenIds() {
+            if (request.producerName().isEmpty()) {
+                return Optional.empty();
+            }
+            // The ID of a transaction that was rolled back would suppress the application's next attempt.
+            if (messages.stream().anyMatch(message -> message.condition.orElse(null) instanceof PendingReleaseCondition.Commit)) {
+                return error(ErrorCode.UNSUPPORTED, "a transactional message cannot have an ID that the application chose");
+            }
+            return features.disabledReason(Feature.CHOSEN_MESSAGE_IDS).flatMap(text -> error(ErrorCode.UNSUPPORTED, text));
         }
 
         private Optional<BrokerError> corruptionError(String reason) {
@@ -166,8 +183,13 @@ public final class MessagePublisher implements Publisher {
             });
         }
 
-        /** Returns the type for an auto-created topic: ordered messages need a FIFO topic. */
+        /** Returns the type for an auto-created topic, which must accept the messages. */
         private TopicType typeOfNewTopic() {
+            for (IncomingMessage message : messages) {
+                if (message.hasPriority() && !message.isRejected()) {
+                    return TopicType.PRIORITY;
+                }
+            }
             return delayedMessageAdmission.supportsFifo() && messages.stream().anyMatch(IncomingMessage::isOrdered)
                     ? TopicType.FIFO
                     : TopicType.NORMAL;
@@ -176,18 +198,20 @@ public final class MessagePublisher implements Publisher {
         private void publishTo(TopicView topic) {
             long now = clock.millis();
             fifoQueueCount = topic.isFifo() && delayedMessageAdmission.supportsFifoBatches()
-                    ? topic.effectiveFifoQueueCount()
-                    : 0;
+                    ? topic.effectiveFifoQueueCount() : topic.isPriority() ? topic.queueCount() : 0;
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
                     message.condition =
                             message.condition.filter(condition -> delayedMessageAdmission.isDelayed(condition, now));
-                    message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
+                    message.error = MessageValidator.typeMismatch(message.topicType, topic)
                             .or(() -> checkQueueExists(message, topic))
                             .or(() -> message.condition.flatMap(condition -> delayedMessageAdmission
                                     .admissionError(condition, now)
                                     .or(() -> delayedMessageAdmission.checkBudget(topic))));
                 }
+            }
+            if (senderId != 0 && messages.size() > 1) {
+                checkRemotingBatch(topic).ifPresent(rejection -> reject(messages, rejection));
             }
             if (allRejected()) {
                 close();
@@ -196,8 +220,7 @@ public final class MessagePublisher implements Publisher {
             chooseQueues(topic);
             List<QueueBatch> parts = splitIntoBatches();
             outstandingCount.set(parts.size());
-            Producer producer = new Producer(
-                    client(),
+            Producer producer = new Producer(request.producerName().isEmpty() ? ClientHash.of(client()) : ClientHash.ofNamedProducer(context.identity().user(), request.producerName()),
                     delayedMessageAdmission.supportsUserNames()
                             ? context.identity().user()
                             : "");
@@ -206,9 +229,23 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
+        /** The response to a remoting batch has one status and one queue, so its messages must not differ in them. */
+        private Optional<BrokerError> checkRemotingBatch(TopicView topic) {
+            int level = topic.queueOfPriority(messages.get(0).priority);
+            for (IncomingMessage message : messages) {
+                if (message.isRejected()) {
+                    return message.error;
+                }
+                if (topic.queueOfPriority(message.priority) != level) {
+                    return error(ErrorCode.BAD_REQUEST, "the messages of a batch must have one priority level; send a batch for each priority");
+                }
+            }
+            return Optional.empty();
+        }
+
         /** A remoting producer's message is rejected, not redirected, because ordering may rely on the chosen queue. */
         private Optional<BrokerError> checkQueueExists(IncomingMessage message, TopicView topic) {
-            return senderId == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
+            return senderId == 0 || message.topicType != TopicType.NORMAL || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()
                     : error(
                             ErrorCode.NOT_FOUND,
@@ -242,6 +279,10 @@ public final class MessagePublisher implements Publisher {
                     // key. Client libraries use different hash functions, so they would send the same key to different
                     // queues.
                     message.queueId = topic.queueOfMessageGroup(message.messageGroupHash);
+                    continue;
+                }
+                if (message.hasPriority()) {
+                    message.queueId = topic.queueOfPriority(message.priority);
                     continue;
                 }
                 int wanted = message.queueId == ProtoMessageValidator.ABSENT ? 0 : message.queueId;
@@ -313,9 +354,15 @@ public final class MessagePublisher implements Publisher {
                 reject(part.messages, TopicAccessChecker.notFound(topicName));
                 return;
             }
+            if (outcome instanceof PublishOutcome.TooManyIds) {
+                reject(part.messages, BrokerError.retryLater("topic " + topicName + " has too many message IDs in its deduplication window; send more slowly, or shorten the window" + RETRY_HINT));
+                return;
+            }
             for (int i = 0; i < part.messages.size(); i++) {
                 IncomingMessage message = part.messages.get(i);
-                if (message.condition.isEmpty()) {
+                if (outcome instanceof PublishOutcome.Located located) {
+                    setResultOfChosenId(message, topic, located.locations().get(first + i));
+                } else if (message.condition.isEmpty()) {
                     message.offset = outcome.offset(first + i);
                     if (senderId != 0) {
                         message.topicNumberForOffsetMessageId = OffsetIdTopicNumbers.toTopicNumber(
@@ -324,6 +371,17 @@ public final class MessagePublisher implements Publisher {
                 } else {
                     setResultOfPendingMessage(message, message.condition.get(), topic, outcome.offset(first + i));
                 }
+            }
+        }
+
+        /** A duplicate may differ from its original in its queue, and in whether it is delayed. */
+        private void setResultOfChosenId(IncomingMessage message, TopicView topic, MessageLocation original) {
+            if (original.isPending()) {
+                message.offset = -1;
+                message.condition.ifPresent(condition -> setResultOfPendingMessage(message, condition, topic, original.offset()));
+            } else {
+                message.queueId = original.queueId();
+                message.offset = original.offset();
             }
         }
 

@@ -1,5 +1,10 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.state.message.TtlPropertyReader;
+import io.argosy.broker.state.queue.MessageTtls;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.UnsupportedFeatures;
@@ -36,7 +41,31 @@ final class MessageValidator {
         return checkBody(message)
                 .or(() -> checkMessageId(message))
                 .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
+                .or(() -> checkPriority(message, message.hasDeliveryTimestamp() || message.messageType() == ProtoMessageValidator.TYPE_TRANSACTION))
                 .or(() -> checkMessageType(message));
+    }
+
+    /** @param pending whether the message is delayed or transactional */
+    static Optional<BrokerError> checkPriority(ProtoMessageValidator message, boolean pending) {
+        if (message.priority() < 0) {
+            return error(ErrorCode.BAD_REQUEST, "the priority must be 0 or higher, not " + message.priority());
+        }
+        return message.hasPriority() && (pending || message.messageGroupHash() != 0)
+                ? error(ErrorCode.UNSUPPORTED, "a message with a priority cannot have a delay, a message group or a transaction")
+                : Optional.empty();
+    }
+
+    /** Returns an error if the message has a priority or a time to live that the feature level does not allow. */
+    static Optional<BrokerError> checkFeatures(ProtoMessageValidator message, String topic, FeatureLevel features) {
+        Optional<String> reason = Optional.empty();
+        if (message.hasPriority() && !features.isOn(Feature.PRIORITY_TOPICS)) {
+            reason = features.disabledReason(Feature.PRIORITY_TOPICS);
+        } else if (!features.isOn(Feature.MESSAGE_EXPIRY)
+                && TtlPropertyReader.ttlMillisOf(message.bytes(), message.messagePosition(), message.messageLength()) != 0
+                && MessageTtls.appliesTo(topic)) {
+            reason = features.disabledReason(Feature.MESSAGE_EXPIRY);
+        }
+        return reason.map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
     }
 
     private static Optional<BrokerError> checkRemotingAttributes(ProtoMessageValidator message) {
@@ -151,9 +180,7 @@ final class MessageValidator {
     }
 
     private static Optional<BrokerError> checkMessageType(ProtoMessageValidator message) {
-        if (message.hasPriority()) {
-            return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.PRIORITIES);
-        }
+        
         if (!message.liteTopic().orElse("").isEmpty()) {
             return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.LITE_TOPICS);
         }
@@ -170,15 +197,24 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    /** A message must have a message group if and only if its topic is FIFO. */
-    static Optional<BrokerError> typeMismatch(boolean hasGroup, TopicView topic) {
-        if (hasGroup == topic.isFifo()) {
+    /** Returns the type of the topics that accept such a message. */
+    static TopicType topicTypeFor(boolean hasMessageGroup, boolean hasPriority) {
+        return hasMessageGroup ? TopicType.FIFO : hasPriority ? TopicType.PRIORITY : TopicType.NORMAL;
+    }
+
+    /** Returns an error unless the topic has the type that a message {@linkplain #topicTypeFor needs}. */
+    static Optional<BrokerError> typeMismatch(TopicType needed, TopicView topic) {
+        if (needed == topic.type()) {
             return Optional.empty();
+        }
+        if (topic.isPriority() || needed == TopicType.PRIORITY) {
+            return error(ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                    "topic " + topic.name() + " is of type " + topic.type() + " and accepts only messages "
+                    + (topic.isPriority() ? "with a priority" : "without a priority; create a topic with 'argosy topic create --type priority'"));
         }
         return error(
                 ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
-                hasGroup
-                        ? "topic " + topic.name()
+                needed == TopicType.FIFO ? "topic " + topic.name()
                                 + " accepts only messages without a message group; for ordered messages, run 'argosy topic"
                                 + " alter --type fifo " + ShellQuoting.quoteLastArgument(topic.name()) + "'"
                         : "topic " + topic.name() + " is of type FIFO and accepts only messages with a message group");

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.publish;
 
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
@@ -116,7 +117,8 @@ public final class PublishTopicResolver {
      * @param type the type of the topic if it is auto-created
      */
     void resolve(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
-        resolve(caller, name, type, autoCreate.queueCount(), listener);
+        int queuesMax = type == TopicType.PRIORITY ? TopicLimits.PRIORITY_LEVELS_MAX : Integer.MAX_VALUE;
+        resolve(caller, name, type, Math.min(autoCreate.queueCount(), queuesMax), listener);
     }
 
     /** @param queueCount the number of queues if the topic is auto-created */
@@ -138,7 +140,8 @@ public final class PublishTopicResolver {
         if (topic.isPresent()) {
             listener.accept(checkWritable(topic.get()));
         } else if (ResourceNames.isRetryTopic(name)) {
-            create(caller, name, 1, type, listener); // Retry topics are local to each broker group.
+            // Retry topics are local to each broker group, and take the delayed copies that other types reject.
+            create(caller, name, 1, TopicType.NORMAL, listener);
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
             autoCreateGuard.checkTopicCreation(name, reason -> {
                 if (reason.isPresent()) {

@@ -61,10 +61,10 @@ final class SendBatcher {
     /**
      * The producer identity, which a log entry stores once for all its messages.
      *
-     * @param name the scope within which messages are deduplicated
+     * @param hash the scope within which messages are deduplicated
      * @param user the producer's user; empty if it is unknown
      */
-    record Producer(String name, String user) {}
+    record Producer(ClientHash hash, String user) {}
 
     /**
      * The messages of one send request that go into the same log entry. They are already validated, so they fail only
@@ -195,7 +195,7 @@ final class SendBatcher {
                 bytes += part.messageBytes;
             }
             PublishBatch.Builder batch = new PublishBatch.Builder(
-                    key.topicId, key.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
+                    key.topicId, key.queueId, nowMillis, producer.hash, count, bytes);
             List<PendingReleaseCondition> untils = new ArrayList<>(0);
             for (RequestPart part : parts) {
                 for (IncomingMessage message : part.messages) {
@@ -215,7 +215,7 @@ final class SendBatcher {
                 try {
                     part.listener.accept(outcome, first);
                 } catch (RuntimeException e) {
-                    log.error("cannot respond to a send producer={}", producer.name, e);
+                    log.error("cannot respond to a send user={}", producer.user, e);
                 }
                 first += part.messages.size();
             }

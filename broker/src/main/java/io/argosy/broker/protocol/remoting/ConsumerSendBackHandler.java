@@ -193,6 +193,9 @@ record ConsumerSendBackHandler(OffsetMessageIds offsetMessageIds, InstantSource 
             }
         });
         SystemProperties from = message.getSystemProperties();
+        if (from.hasPriority()) {
+            addPropertyIfAbsent(part, RemotingMessageCodec.PRIORITY_PROPERTY, Integer.toString(from.getPriority()));
+        }
         return RemotingMessageProperties.set(copy, part.build())
                 .setTopic(RemotingRequest.toGrpcResource(topic))
                 .setSystemProperties(SystemProperties.newBuilder()

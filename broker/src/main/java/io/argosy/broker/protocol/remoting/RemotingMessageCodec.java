@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.wire.name.MessageAttributeRules.TTL_PROPERTY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -44,6 +45,7 @@ import java.util.zip.CRC32;
 final class RemotingMessageCodec {
 
     static final int HALF_MESSAGE_FLAG = 4;
+    static final String PRIORITY_PROPERTY = "_SYS_MSG_PRIORITY_";
 
     /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */
     private static final int STORE_HOST_IPV6_FLAG = 1 << 5;
@@ -109,8 +111,12 @@ final class RemotingMessageCodec {
     static Message toStoredMessage(SentMessage sent, boolean ordered, long nowMillis) {
         Map<String, String> properties = sent.properties;
         throwIfViolated(RemotingAttributeRules.checkSize(sent.topic, RemotingProperties.encodedBytes(properties)));
-        rejectProperty(sent, "_SYS_MSG_PRIORITY_", UnsupportedFeatures.PRIORITIES);
-        rejectProperty(sent, "__LITE_TOPIC", UnsupportedFeatures.LITE_TOPICS);
+        if (hasEffectiveProperty(sent, "__LITE_TOPIC")) {
+            throw RemotingResponseCode.invalidRequestError("the message has the property __LITE_TOPIC, but " + UnsupportedFeatures.LITE_TOPICS);
+        }
+        if (hasEffectiveProperty(sent, TTL_PROPERTY)) {
+            throwIfViolated(MessageAttributeRules.checkProperty(TTL_PROPERTY, properties.getOrDefault(TTL_PROPERTY, "")));
+        }
         SystemProperties.Builder system = SystemProperties.newBuilder()
                 .setMessageId(properties.getOrDefault(RemotingProperties.UNIQUE_MESSAGE_ID, sent.id))
                 .setBodyEncoding(Encoding.IDENTITY)
@@ -159,6 +165,9 @@ final class RemotingMessageCodec {
         if (ordered) {
             system.setMessageGroup(group);
         }
+        if (hasEffectiveProperty(sent, PRIORITY_PROPERTY)) {
+            setPriority(system, parseLongProperty(properties, PRIORITY_PROPERTY));
+        }
         ByteString body = sent.body;
         if (body.isEmpty()) {
             throw RemotingResponseCode.invalidRequestError("the body is empty");
@@ -170,7 +179,7 @@ final class RemotingMessageCodec {
         for (Map.Entry<String, String> property : properties.entrySet()) {
             String name = property.getKey();
             String value = property.getValue();
-            if (DROPPED_PROPERTIES.contains(name)
+            if (DROPPED_PROPERTIES.contains(name) || (system.hasPriority() && name.equals(PRIORITY_PROPERTY))
                     || (name.equals(RemotingProperties.WAIT_FOR_STORE) && value.equals("true"))) {
                 continue;
             }
@@ -187,11 +196,19 @@ final class RemotingMessageCodec {
         return message.setSystemProperties(system).build();
     }
 
-    /** Rejects a new message that has the property. A consumer must still be able to retry a stored message with it. */
-    private static void rejectProperty(SentMessage sent, String name, String reason) {
-        if (sent.properties.containsKey(name) && !isRetryTopic(sent.topic) && !ResourceNames.isDlqTopic(sent.topic)) {
-            throw RemotingResponseCode.invalidRequestError("the message has the property " + name + ", but " + reason);
+    /** Returns whether a new message has the property. In a consumer's copy of a failed message, it has no effect. */
+    private static boolean hasEffectiveProperty(SentMessage sent, String name) {
+        return sent.properties.containsKey(name) && !isRetryTopic(sent.topic) && !ResourceNames.isDlqTopic(sent.topic);
+    }
+
+    private static void setPriority(SystemProperties.Builder system, long priority) {
+        if (priority < 0 || priority > Integer.MAX_VALUE) {
+            throw RemotingResponseCode.invalidRequestError("the property " + PRIORITY_PROPERTY + " must be from 0 to " + Integer.MAX_VALUE + ", not " + priority);
         }
+        if (system.getMessageType() != MessageType.NORMAL) {
+            throw RemotingResponseCode.invalidRequestError("a message with a priority (" + PRIORITY_PROPERTY + ") cannot have a delay, a message group or a transaction");
+        }
+        system.setMessageType(MessageType.PRIORITY).setPriority((int) priority);
     }
 
     private static void throwIfViolated(Optional<MessageAttributeRules.Violation> rule) {
@@ -259,6 +276,9 @@ final class RemotingMessageCodec {
         properties.put(RemotingProperties.TRACE_ENABLED, "false");
         properties.putAll(message.getUserPropertiesMap());
         own.getPropertiesList().forEach(property -> properties.put(property.getName(), property.getValue()));
+        if (system.hasPriority()) {
+            properties.put(PRIORITY_PROPERTY, Integer.toString(system.getPriority()));
+        }
         // Remove the property that marks a transactional message. Otherwise, if an application republished the received
         // message, its client would send it as transactional too.
         properties.remove(RemotingProperties.HALF_MESSAGE);

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import io.argosy.wire.protocol.NamedProducerFields;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
@@ -31,7 +32,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
     public void handle(CallContext context, ByteString bytes, ResponseSink sink) {
         try {
             SendRequest request = decode(context, bytes);
-            boolean tellsQueues = request.senderId() != 0;
+            boolean tellsQueues = request.senderId() != 0 || !request.producerName().isEmpty();
             publisher.send(
                     context,
                     request,
@@ -47,6 +48,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         ByteBuffer bytes = request.asReadOnlyByteBuffer();
         List<ByteBuffer> messages = new ArrayList<>(1);
         long senderId = 0;
+        String producerName = "";
         CodedInputStream in = request.newCodedInput();
         // Stop decoding once the request exceeds the maximum message count, because the publisher will reject it
         // anyway.
@@ -60,6 +62,8 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
                 messages.add(bytes.slice(position, length));
             } else if (tag == SENDER_ID_FIELD_TAG) {
                 senderId = in.readRawLittleEndian64();
+            } else if (tag == (NamedProducerFields.NAME_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+                producerName = in.readStringRequireUtf8();
             } else {
                 in.skipField(tag);
                 if (tag >>> 3 == MESSAGES_FIELD) {
@@ -67,7 +71,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
                 }
             }
         }
-        return new SendRequest(messages, senderId, queueSelection(context, senderId));
+        return new SendRequest(messages, senderId, queueSelection(context, senderId), producerName);
     }
 
     /** Protobuf encodes "queue 0" and "no queue chosen" identically, so the kind of client decides. */

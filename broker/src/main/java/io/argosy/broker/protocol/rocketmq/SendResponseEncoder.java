@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import io.argosy.wire.protocol.NamedProducerFields;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
@@ -33,7 +34,7 @@ final class SendResponseEncoder {
     private static final int ENTRY_RECALL_HANDLE_FIELD = 5;
 
     /** An extra protobuf field for remoting clients: the queue ID, then the topic's number in message IDs. */
-    private static final int ENTRY_LOCATION_FIELD = 1000;
+    private static final int ENTRY_LOCATION_FIELD = NamedProducerFields.LOCATION_FIELD;
 
     private static final byte[] ENCODED_OK_STATUS = Statuses.OK.toByteArray();
 

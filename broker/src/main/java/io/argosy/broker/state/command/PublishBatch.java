@@ -1,12 +1,16 @@
 package io.argosy.broker.state.command;
 
+import java.nio.charset.StandardCharsets;
+import java.security.NoSuchAlgorithmException;
+import java.security.MessageDigest;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 
 /**
  * The PUBLISH command: a batch of messages for one queue, serialized exactly as the clients sent them. When the command
  * is applied, each message is either stored or reported as a duplicate. An instance is an immutable view of the
- * payload, whose layout the package documentation specifies.
+ * payload, whose layout the package documentation specifies. Version 2 (feature level 18) has the same layout, and
+ * marks the message IDs as {@linkplain #hasChosenIds chosen by the application}.
  */
 public final class PublishBatch implements Command {
 
@@ -14,6 +18,7 @@ public final class PublishBatch implements Command {
     static final int MESSAGE_TABLE_POSITION = 36;
     static final int MESSAGE_OVERHEAD_BYTES = 8;
     private static final byte VERSION = 1;
+    private static final byte VERSION_WITH_CHOSEN_IDS = 2;
 
     private final ByteBuffer payload;
     private final int startPosition;
@@ -33,8 +38,8 @@ public final class PublishBatch implements Command {
     public static PublishBatch of(ByteBuffer payload) {
         if (payload.remaining() < MESSAGE_TABLE_POSITION
                 || Command.kindOf(payload) != Kind.PUBLISH
-                || Command.versionOf(payload) != VERSION) {
-            throw new IllegalArgumentException("not a PUBLISH command of version " + VERSION);
+                || (Command.versionOf(payload) != VERSION && Command.versionOf(payload) != VERSION_WITH_CHOSEN_IDS)) {
+            throw new IllegalArgumentException("not a PUBLISH command of version 1 or 2");
         }
         PublishBatch batch = new PublishBatch(payload);
         long end = MESSAGE_TABLE_POSITION + (long) batch.count * MESSAGE_OVERHEAD_BYTES;
@@ -74,6 +79,11 @@ public final class PublishBatch implements Command {
 
     public long clientHashLowBits() {
         return payload.getLong(startPosition + 26);
+    }
+
+    /** Returns whether the application chose the message IDs. The client hash then identifies a named producer. */
+    public boolean hasChosenIds() {
+        return Command.versionOf(payload) == VERSION_WITH_CHOSEN_IDS;
     }
 
     public int count() {
@@ -116,9 +126,9 @@ public final class PublishBatch implements Command {
         return payload.duplicate();
     }
 
-    /** Returns a batch with a range of these messages, which are copied unless the range is the whole batch. */
+    /** Returns a batch of version 1, which clients can decode, with a range of these messages. It may be this batch. */
     public PublishBatch slice(int first, int partCount) {
-        if (partCount == count) {
+        if (partCount == count && !hasChosenIds()) {
             return this;
         }
         int position = positionOf(first);
@@ -153,7 +163,7 @@ public final class PublishBatch implements Command {
             }
             bytes = new byte[overheadBytes(count) + messageBytes];
             payload = ByteBuffer.wrap(bytes);
-            Command.putHeader(payload, Kind.PUBLISH, VERSION, timestampMillis);
+            Command.putHeader(payload, Kind.PUBLISH, client.isNamedProducer() ? VERSION_WITH_CHOSEN_IDS : VERSION, timestampMillis);
             payload.putInt(topicId)
                     .putInt(queueId)
                     .putLong(client.high())
@@ -183,10 +193,30 @@ public final class PublishBatch implements Command {
      * The 128-bit hash of a producer's client id. Deduplication needs it because message ids of different producers may
      * collide (D15).
      */
-    public record ClientHash(long high, long low) {
+    public record ClientHash(long high, long low, boolean isNamedProducer) {
 
         /** The value that turns deduplication off for a batch. */
         public static final ClientHash NONE = new ClientHash(0, 0);
+
+        public ClientHash(long high, long low) {
+            this(high, low, false);
+        }
+
+        /** Uses a cryptographic hash, so that no user can find a name that collides with another user's producer. */
+        public static ClientHash ofNamedProducer(String user, String name) {
+            byte[] text = (user.length() + ":" + user + name).getBytes(StandardCharsets.UTF_8);
+            ByteBuffer hash = ByteBuffer.wrap(newDigest().digest(text));
+            return new ClientHash(hash.getLong(), hash.getLong(), true);
+        }
+
+        /** Returns the hash function for named producers and their message IDs. */
+        public static MessageDigest newDigest() {
+            try {
+                return MessageDigest.getInstance("SHA-256");
+            } catch (NoSuchAlgorithmException e) {
+                throw new IllegalStateException("every Java platform has SHA-256", e);
+            }
+        }
 
         public static ClientHash of(String clientId) {
             long high = BytesHash.hash(clientId, BytesHash.SEED_HIGH);

@@ -102,6 +102,9 @@ public final class CompactBatchExpander {
         if (batch.hasDelayedOrHalfMessages()) {
             return delayed ? ProtoMessageValidator.TYPE_DELAY : ProtoMessageValidator.TYPE_TRANSACTION;
         }
+        if (SystemPropertyReader.hasPriorities(batch)) {
+            return ProtoMessageValidator.TYPE_PRIORITY;
+        }
         return batch.hasMessageGroups() ? ProtoMessageValidator.TYPE_FIFO : ProtoMessageValidator.TYPE_NORMAL;
     }
 

@@ -47,6 +47,8 @@ public final class ProtoMessageValidator {
 
     /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
     private static final short MESSAGE_GROUP_TAG = (short) 0x8a01;
+    /** The two-byte protobuf tag of priority (field 22, varint). */
+    private static final short PRIORITY_TAG = (short) 0xb001;
 
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
@@ -81,6 +83,7 @@ public final class ProtoMessageValidator {
     private int bodyEncoding;
     private int messageType;
     private int queueId;
+    private int priority;
     private int seenSystemFieldsMask;
 
     /** Returns whether the buffer's remaining bytes are a valid message, without moving its position. */
@@ -107,7 +110,7 @@ public final class ProtoMessageValidator {
                 namespaceLength = bodyLength = tagLength = messageIdLength = messageGroupLength = liteTopicLength = 0;
         systemPropertiesEnd = ABSENT;
         userPropertyCount = userPropertyBytes = keyCount = keyBytes = 0;
-        bodyEncoding = messageType = 0;
+        bodyEncoding = messageType = priority = 0;
         queueId = ABSENT;
         seenSystemFieldsMask = 0;
         while (problem == null && cursor < limit) {
@@ -118,7 +121,7 @@ public final class ProtoMessageValidator {
 
     /**
      * Validates the attributes of one message in a compact batch (the batch format of the Argosy client). Only user
-     * properties, a tag, keys and a message group are allowed.
+     * properties, a tag, keys, a message group and a priority are allowed.
      *
      * @return whether the attributes are valid; if not, only {@link #problem()} may be called
      */
@@ -140,10 +143,10 @@ public final class ProtoMessageValidator {
         }
         while (problem == null && cursor < limit) {
             int field = in.get(cursor) & 0xff;
-            boolean isGroup = cursor + 1 < limit && in.getShort(cursor) == MESSAGE_GROUP_TAG;
+            short longTag = cursor + 1 < limit ? in.getShort(cursor) : 0;
             if (field != (TAG_FIELD << 3 | LENGTH_DELIMITED)
                     && field != (KEYS_FIELD << 3 | LENGTH_DELIMITED)
-                    && !isGroup) {
+                    && longTag != MESSAGE_GROUP_TAG && longTag != PRIORITY_TAG) {
                 fail("field " + (field >>> 3) + " in addition to tag and keys");
             } else {
                 scanSystemField();
@@ -269,7 +272,8 @@ public final class ProtoMessageValidator {
             case 5 -> bodyEncoding = (int) readVarintField(tag);
             case 6 -> messageType = (int) readVarintField(tag);
             case 13 -> queueId = (int) readVarintField(tag);
-            case 14, 16, 22 -> readVarintField(tag);
+            case 22 -> priority = (int) readVarintField(tag);
+            case 14, 16 -> readVarintField(tag);
             default -> skip(tag);
         }
         if (field < 32) {
@@ -597,6 +601,11 @@ public final class ProtoMessageValidator {
 
     public boolean hasPriority() {
         return hasSystemField(22);
+    }
+
+    /** Returns the priority, which may be negative; 0 if there is none. */
+    public int priority() {
+        return priority;
     }
 
     /** Returns the queue id that the client requested, which may be out of range, or {@link #ABSENT}. */

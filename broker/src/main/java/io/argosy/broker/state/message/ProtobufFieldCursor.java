@@ -50,6 +50,12 @@ final class ProtobufFieldCursor {
         return true;
     }
 
+    /** Like {@link #next}, but accepts any bytes, and returns false at the first malformed field. */
+    boolean nextIfWellFormed() {
+        int type = nextPosition < endPosition ? in.get(nextPosition) & 7 : VARINT;
+        return (type <= LENGTH_DELIMITED || type == FIXED32) && next() && valuePosition <= valueEnd && valueEnd <= endPosition;
+    }
+
     private void advanceOverValue(int length) {
         valuePosition = nextPosition;
         nextPosition += length;
@@ -59,7 +65,7 @@ final class ProtobufFieldCursor {
     private long readVarint() {
         long value = 0;
         int shift = 0;
-        while (true) {
+        while (nextPosition < endPosition && shift < Long.SIZE) {
             byte b = in.get(nextPosition++);
             value |= (long) (b & 0x7f) << shift;
             if (b >= 0) {
@@ -67,5 +73,6 @@ final class ProtobufFieldCursor {
             }
             shift += 7;
         }
+ return value;
     }
 }

@@ -1,5 +1,7 @@
 package io.argosy.broker.state.message;
 
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.batch.CompactBatch;
 import io.argosy.broker.state.message.ProtoMessageValidator.RangeVisitor;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
@@ -21,6 +23,7 @@ public final class SystemPropertyReader {
     private static final int SYSTEM_PROPERTIES_FIELD = 3;
     private static final int DELIVERY_TIMESTAMP_FIELD = 11;
     private static final int MESSAGE_GROUP_FIELD = 17;
+    private static final int PRIORITY_FIELD = 22;
 
     private SystemPropertyReader() {}
 
@@ -76,6 +79,23 @@ public final class SystemPropertyReader {
             }
         }
         return hash;
+    }
+
+    /** Returns whether the messages of a validated batch have priorities. Either all of them have one, or none. */
+    public static boolean hasPriorities(CompactBatch batch) {
+        if (!batch.hasAttributes()) {
+            return false;
+        }
+        CompactBatchCursor first = batch.cursor();
+        first.moveTo(0);
+        int position = first.systemPropertiesPosition();
+        var system = new ProtobufFieldCursor(batch.bytes(), position, position + first.systemPropertiesLength());
+        while (system.next()) {
+            if (system.fieldNumber == PRIORITY_FIELD) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the delivery time in epoch milliseconds, or 0 if there is none. An out-of-range time is clamped. */

@@ -1,5 +1,7 @@
 package io.argosy.broker.state.queue;
 
+import java.util.stream.IntStream;
+import io.argosy.broker.state.message.SystemPropertyReader;
 import static io.argosy.broker.state.queue.ProducerSequenceTable.ID_UNKNOWN;
 
 import io.argosy.broker.state.command.Command;
@@ -36,7 +38,7 @@ import java.util.function.ToIntFunction;
  * batch with newer message ids is never a duplicate, because clients up to commit 87d45687 restart at sequence number 1
  * if a queue was missing from their route for a while.
  *
- * <p>After deduplication, a batch is rejected if its FIFO message groups (ordering keys) do not hash to its queue. The
+ * <p>After deduplication, a batch is rejected if its FIFO message groups (ordering keys) or priorities map to another queue. The
  * rejection is remembered, so that retries of the batch are rejected too. The producer can therefore resend the
  * messages another way without creating duplicates.
  */
@@ -126,6 +128,7 @@ public final class CompactBatchApplier implements CommandApplier {
         Optional<TopicView> topic =
                 topics.topicIncludingDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         TagHashes tags = tagHashes(batch);
+        MessageTtls ttls = MessageTtls.of(batch, 0);
         int waited = 0;
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
@@ -140,8 +143,7 @@ public final class CompactBatchApplier implements CommandApplier {
                             i - first,
                             entryTimeMillis,
                             tags,
-                            TagHashes.NONE,
-                            sizeBytes);
+                            TagHashes.NONE, ttls.resolve(topic.get(), features), sizeBytes);
                 }
                 waited += i - first;
                 first = i + 1;
@@ -204,8 +206,9 @@ public final class CompactBatchApplier implements CommandApplier {
         storedMessageCounters.add(batch.count(), batch.sizeBytes());
         TagHashes inBatch = tagHashes(batch);
         TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
+        MessageTtls ttls = MessageTtls.of(batch, firstOrdinal).resolve(topic, features);
         long base = queues.appendMultiQueuePart(
-                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, sizeBytes);
+                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, ttls, sizeBytes);
         if (batch.producerId() != 0) {
             producers.recordMultiQueueBatch(logIndex, batch, newestMessageIdCounter(batch, row), base, entryTimeMillis);
         }
@@ -256,6 +259,9 @@ public final class CompactBatchApplier implements CommandApplier {
                 return REJECTED_BATCH_OFFSET_SENTINEL;
             }
         }
+        if (SystemPropertyReader.hasPriorities(batch) && !prioritiesMatchQueue(topic, batch)) {
+            return REJECTED_BATCH_OFFSET_SENTINEL;
+        }
         storedMessageCounters.add(batch.count(), batch.sizeBytes());
         return queues.append(
                 topic,
@@ -265,8 +271,12 @@ public final class CompactBatchApplier implements CommandApplier {
                 batch.count(),
                 entryTimeMillis,
                 tagHashes(batch),
-                groups,
-                entryBytes);
+                groups, MessageTtls.of(batch, 0).resolve(topic, features), entryBytes);
+    }
+
+    private boolean prioritiesMatchQueue(TopicView topic, CompactBatch batch) {
+        TagHashes queueIds = hashEachMessage(batch, message -> topic.queueOfPriority(message.priority()));
+        return topic.isPriority() && IntStream.range(0, batch.count()).allMatch(i -> queueIds.tagHash(i) == batch.queueId());
     }
 
     private TagHashes tagHashes(CompactBatch batch) {

@@ -12,7 +12,8 @@ import java.nio.ByteOrder;
  * <pre>
  * field         offset  sizeBytes  meaning
  * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI;
- *                                  plus 0x10 if size is present, and plus 0x20 if bytesBefore is present
+ *                                  plus 0x10 if size is present, and plus 0x20 if bytesBefore is present;
+ *                                  plus 0x40 if all messages have one time to live, or 0x80 if they differ
  * forms              1          1  low 4 bits, tags: 0: no message has one; 1: all equal; 2: one hash each;
  *                                  high 4 bits, message groups: likewise
  * logIndex           2          8
@@ -21,6 +22,7 @@ import java.nio.ByteOrder;
  * timestamp         14          8  entry time, milliseconds
  * tagHashes         22   0, 4, 4n  size depends on the form
  * groupHashes            0, 4, 4n  size depends on the form
+ * ttls                   0, 8, 8n  time to live in milliseconds, or 0 for none; from feature level 18 on
  * size                    0, 2, 4  the bytes of log that the messages take; 4 bytes if the highest bit is set
  * bytesBefore                0, 8  the sum of the sizes of all earlier ranges of the queue
  * </pre>
@@ -30,12 +32,16 @@ import java.nio.ByteOrder;
  */
 public final class ConsecutiveMessageRange {
 
+    /** The deadline of a message without a time to live. */
+    public static final long NO_DEADLINE = Long.MAX_VALUE;
+
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_GROUP_HASHES = 2;
     private static final byte VERSION_MULTI_QUEUE = 3;
     private static final int VERSION_MASK = 0x0f;
     private static final int HAS_SIZE_FLAG = 0x10;
     private static final int HAS_BYTES_BEFORE_FLAG = 0x20;
+    private static final int TTL_FORM_SHIFT = 6;
     private static final int TAGS_POSITION = 22;
 
     // Unlike a ByteBuffer, these views allocate nothing. After a trim, ranges of every queue are decoded.
@@ -118,6 +124,23 @@ public final class ConsecutiveMessageRange {
         return value;
     }
 
+    /** Returns a copy of an encoded range, which must have no times to live yet, with those of its messages. */
+    static byte[] withTtls(byte[] range, MessageTtls ttls) {
+        int first = (char) CHAR_HANDLE.get(range, 10);
+        int count = (char) CHAR_HANDLE.get(range, 12);
+        int form = 1;
+        for (int i = 1; i < count && form == 1; i++) {
+            form = ttls.ttlMillis(first + i) == ttls.ttlMillis(first) ? 1 : 2;
+        }
+        int position = hashesEndPosition(range, 0);
+        ByteBuffer target = ByteBuffer.allocate(range.length + Long.BYTES * hashCount(form, count));
+        target.put(range, 0, position).put(0, (byte) (range[0] | form << TTL_FORM_SHIFT));
+        for (int i = 0; i < hashCount(form, count); i++) {
+            target.putLong(ttls.ttlMillis(first + i));
+        }
+        return target.put(range, position, range.length - position).array();
+    }
+
     /** Returns a result of {@link #encodeMultiQueuePart} in the form that begins a row. */
     static byte[] withBytesBefore(byte[] part, long bytesBefore) {
         if (bytesBefore == 0) {
@@ -133,7 +156,7 @@ public final class ConsecutiveMessageRange {
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
         requireRangeAt(bytes, position);
-        int length = hashesEndPosition(bytes, position);
+        int length = ttlsEndPosition(bytes, position);
         if ((bytes[position] & HAS_SIZE_FLAG) != 0) {
             length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
         }
@@ -147,10 +170,19 @@ public final class ConsecutiveMessageRange {
         return TAGS_POSITION + 4 * (hashCount(forms & 0xf, count) + hashCount(forms >> 4, count));
     }
 
+    private static int ttlsEndPosition(byte[] bytes, int position) {
+        int count = (char) CHAR_HANDLE.get(bytes, position + 12);
+        return hashesEndPosition(bytes, position) + Long.BYTES * hashCount(ttlForm(bytes[position]), count);
+    }
+
+    private static int ttlForm(byte version) {
+        return (version & 0xff) >> TTL_FORM_SHIFT;
+    }
+
     private static void requireRangeAt(byte[] bytes, int position) {
         int version = bytes.length - position < TAGS_POSITION
                 ? 0
-                : bytes[position] & ~(HAS_SIZE_FLAG | HAS_BYTES_BEFORE_FLAG);
+                : bytes[position] & VERSION_MASK;
         if (version < VERSION || version > VERSION_MULTI_QUEUE) {
             throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
         }
@@ -239,7 +271,7 @@ public final class ConsecutiveMessageRange {
         if (!hasSize()) {
             return queueBytesBeforeBaseOffset;
         }
-        int position = hashesEndPosition(encodedRow, 0);
+        int position = ttlsEndPosition(encodedRow, 0);
         long size = encodedRow[position] < 0
                 ? (int) INT_HANDLE.get(encodedRow, position) & Integer.MAX_VALUE
                 : (char) CHAR_HANDLE.get(encodedRow, position);
@@ -249,6 +281,21 @@ public final class ConsecutiveMessageRange {
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
     public long timestampMillis() {
         return (long) LONG_HANDLE.get(encodedRow, 14);
+    }
+
+    /** Returns whether a message of this range may have a deadline. */
+    public boolean hasDeadlines() {
+        return ttlForm(encodedRow[0]) != 0;
+    }
+
+    /** Returns the time at which the i-th message in this range expires, or {@link #NO_DEADLINE}. */
+    public long deadlineMillis(int i) {
+        if (!hasDeadlines()) {
+            return NO_DEADLINE;
+        }
+        int index = ttlForm(encodedRow[0]) == 1 ? 0 : skippedLeadingMessages + i;
+        long ttlMillis = (long) LONG_HANDLE.get(encodedRow, hashesEndPosition(encodedRow, 0) + Long.BYTES * index);
+        return ttlMillis == 0 ? NO_DEADLINE : timestampMillis() + ttlMillis;
     }
 
     /** Returns the tag hash ({@code BytesHash#ofTag}) of the i-th message in this range, or 0 if it has no tag. */

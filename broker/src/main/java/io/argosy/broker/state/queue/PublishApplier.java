@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import java.util.stream.IntStream;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
 import io.argosy.broker.state.command.PublishBatch;
@@ -27,7 +28,7 @@ import java.util.Set;
 /**
  * Applies log entries that publish individually encoded messages (PUBLISH and HOLD). It drops messages whose id was
  * published recently, and gives each new message the next offset of its queue. A delayed or transactional message gets
- * only an ID at first.
+ * only an ID at first. Message ids that the application chose are deduplicated by the {@link ChosenIdTable} instead.
  *
  * <p>The recent message ids are also persisted, so that a restart need not reread the last minute of the log, which may
  * be gigabytes in size or corrupt. {@link Family#RECENT_IDS} has one key per batch of applied entries: the log index of
@@ -49,7 +50,7 @@ public final class PublishApplier implements CommandApplier {
     private static final byte[] DEDUP_LOW_WATERMARK_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
     /** Stands in for the queue id of a pending message in the deduplication state. */
-    private static final int PENDING_QUEUE_ID = -1;
+    static final int PENDING_QUEUE_ID = -1;
 
     private static final long DEDUP_KEY_RANGE_MILLIS = 1000;
     private static final int DEDUP_BLOCK_HEADER_BYTES = 24;
@@ -60,6 +61,7 @@ public final class PublishApplier implements CommandApplier {
     private final PendingMessageTable pendingTable;
     private final FeatureLevel features;
     private DeduplicationWindow dedupWindow;
+    private ChosenIdTable chosenIds;
 
     // A buffer for the hashes of new message ids in the log entries that are being applied. It is written to the store
     // as one row, so that deduplication survives a restart. The class comment specifies the layout.
@@ -117,12 +119,14 @@ public final class PublishApplier implements CommandApplier {
         this.topics = topics;
         this.queues = queues;
         this.dedupWindow = dedupWindow;
+        this.chosenIds = new ChosenIdTable(store, ChosenIdTable.IDS_MAX);
         load(store);
     }
 
     @Override
     public void reload(StateStore store) {
         dedupWindow = dedupWindow.emptyCopy();
+        chosenIds = new ChosenIdTable(store, ChosenIdTable.IDS_MAX);
         entriesSeen = 0;
         dedupKeyRanges.clear();
         newMessageIdHashes.clear();
@@ -178,6 +182,9 @@ public final class PublishApplier implements CommandApplier {
         if (topic.isEmpty() || !topic.get().hasQueue(batch.queueId())) {
             return new PublishOutcome.NoSuchQueue();
         }
+        if (batch.hasChosenIds()) {
+            return storeWithChosenIds(topic.get(), batch, hold, entry, entryTimeMillis);
+        }
         int entryBytes = EntryShares.entryBytes(entry, features);
         if (hold.isPresent()) {
             queues.countUnindexedEntry(batch.topicId(), entry.index(), entryBytes);
@@ -196,12 +203,42 @@ public final class PublishApplier implements CommandApplier {
                     batch.count(),
                     entryTimeMillis,
                     batch::tagHash,
-                    groups,
-                    entryBytes);
+                    groups, MessageTtls.of(batch).resolve(topic.get(), features), entryBytes);
             return new PublishOutcome.Stored(base);
         }
         appendNonDuplicates(topic.get(), batch, entry, entryTimeMillis, groups);
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
+    }
+
+    private PublishOutcome storeWithChosenIds(
+            TopicView topic, PublishBatch batch, Optional<StorePendingMessages> hold, LogEntry entry, long timeMillis) {
+        MessageLocation first = hold.isPresent()
+                ? new MessageLocation(PENDING_QUEUE_ID, PendingMessage.ticket(entry.index(), 0))
+                : new MessageLocation(batch.queueId(), queues.nextOffset(topic, batch.queueId()));
+        ensureResultCapacity(batch.count());
+        PublishOutcome outcome = chosenIds.deduplicate(batch, first, entry.index(), timeMillis, topic.dedupWindow(), duplicateFlags);
+        boolean rejected = outcome instanceof PublishOutcome.TooManyIds;
+        if (rejected || hold.isPresent()) {
+            queues.countUnindexedEntry(topic.topicId(), entry.index(), EntryShares.entryBytes(entry, features));
+        }
+        if (rejected) {
+            return outcome;
+        }
+        int duplicates = (int) IntStream.range(0, batch.count()).filter(i -> duplicateFlags[i]).count();
+        if (hold.isPresent()) {
+            addPendingNonDuplicates(hold.get(), entry.index(), duplicates, outcome, timeMillis);
+        } else {
+            storedMessageCounters.add(batch.count() - duplicates, entry.payloadBytes());
+            TagHashes groups = topic.isFifo() ? TagHashes.ofMessageGroups(batch) : TagHashes.NONE;
+            appendNonDuplicates(topic, batch, entry, timeMillis, groups);
+        }
+        return outcome;
+    }
+
+    /** The {@link ChosenIdTable} scans the store, and must find the same rows however a replica batches its entries. */
+    @Override
+    public boolean endsBatch() {
+        return chosenIds.hasChanges();
     }
 
     /** Deduplicates and stores pending messages. The result has their tickets, as they have no offsets yet. */
@@ -209,17 +246,22 @@ public final class PublishApplier implements CommandApplier {
         PublishBatch batch = command.messages();
         long base = PendingMessage.ticket(logIndex, 0);
         int duplicates = findDuplicates(logIndex, batch, PENDING_QUEUE_ID, base, entryTimeMillis);
+        PublishOutcome outcome = duplicates == 0 ? new PublishOutcome.Stored(base) : new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
+        addPendingNonDuplicates(command, logIndex, duplicates, outcome, entryTimeMillis);
+        return outcome;
+    }
+
+    private void addPendingNonDuplicates(StorePendingMessages command, long logIndex, int duplicates, PublishOutcome tickets, long entryTimeMillis) {
         PendingMessageBatch held = PendingMessageBatch.of(command);
         if (duplicates == 0) {
             pendingTable.addPending(logIndex, held, entryTimeMillis);
-            return new PublishOutcome.Stored(base);
-        }
-        for (int i = 0; i < batch.count(); i++) {
+            return;
+}
+for (int i = 0; i < held.count(); i++) {
             if (!duplicateFlags[i]) {
-                pendingTable.storeMessageRow(batchMessageOffsets[i], held, i, entryTimeMillis);
-            }
-        }
-        return new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
+                pendingTable.storeMessageRow(tickets.offset(i), held, i, entryTimeMillis);
+}
+}
     }
 
     /**
@@ -236,10 +278,7 @@ public final class PublishApplier implements CommandApplier {
 
     private int findDuplicates(long logIndex, DedupKeyIterator hashes, int queueId, long base, long timeMillis) {
         int count = hashes.count();
-        if (duplicateFlags.length < count) {
-            duplicateFlags = new boolean[count];
-            batchMessageOffsets = new long[count];
-        }
+        ensureResultCapacity(count);
         dedupWindow.expire(timeMillis);
         // A dropped duplicate leaves no gap in queue offsets. It does leave a gap in the IDs of delayed and
         // transactional messages, because each ID encodes the message's position in the log entry.
@@ -277,8 +316,20 @@ public final class PublishApplier implements CommandApplier {
         return duplicates;
     }
 
+    private void ensureResultCapacity(int count) {
+        if (duplicateFlags.length < count) {
+            duplicateFlags = new boolean[count];
+            batchMessageOffsets = new long[count];
+        }
+    }
+
     /** The queue and offset of a message within its topic. */
-    public record MessageLocation(int queueId, long offset) {}
+    public record MessageLocation(int queueId, long offset) {
+        /** Returns whether the message was stored as a delayed or half message. Its offset is then its ticket. */
+        public boolean isPending() {
+            return queueId == PENDING_QUEUE_ID;
+        }
+    }
 
     /** Detects a retried atomic send, and returns the location of each message that was recently stored. */
     public List<MessageLocation> findStoredLocations(
@@ -309,6 +360,7 @@ public final class PublishApplier implements CommandApplier {
         boolean fifo = places.stream()
                 .anyMatch(place -> topics.topic(place.topicId()).orElseThrow().isFifo());
         TagHashes groups = fifo ? TagHashes.ofMessageGroups(batch) : TagHashes.NONE;
+        MessageTtls ttls = MessageTtls.of(batch);
         int first = 0;
         for (int i = 0; i < places.size(); i++) {
             QueueTarget place = places.get(i);
@@ -321,7 +373,7 @@ public final class PublishApplier implements CommandApplier {
                     place.messageCount(),
                     entryTimeMillis,
                     batch::tagHash,
-                    topic.isFifo() ? groups : TagHashes.NONE,
+                    topic.isFifo() ? groups : TagHashes.NONE, ttls.resolve(topic, features),
                     EntryShares.bytesAttributedToMessages(entryBytes, batch, first, place.messageCount()));
             findDuplicates(logIndex, hashes.get(i), place.queueId(), base, entryTimeMillis);
             for (int k = 0; k < place.messageCount(); k++) {
@@ -375,6 +427,7 @@ public final class PublishApplier implements CommandApplier {
             TopicView topic, PublishBatch batch, LogEntry entry, long timeMillis, TagHashes groups) {
         int entryBytes = EntryShares.entryBytes(entry, features);
         int duplicateBytes = entryBytes;
+        MessageTtls ttls = MessageTtls.of(batch).resolve(topic, features);
         int first = 0;
         while (first < batch.count()) {
             int end = first;
@@ -391,8 +444,7 @@ public final class PublishApplier implements CommandApplier {
                         end - first,
                         timeMillis,
                         batch::tagHash,
-                        groups,
-                        sizeBytes);
+                        groups, ttls, sizeBytes);
                 duplicateBytes -= sizeBytes;
             }
             first = end + 1;
@@ -413,6 +465,7 @@ public final class PublishApplier implements CommandApplier {
             }
         }
         deleteExpiredDedupRows(batch);
+        chosenIds.writeTo(batch);
     }
 
     private void deleteExpiredDedupRows(StateStore.Batch batch) {

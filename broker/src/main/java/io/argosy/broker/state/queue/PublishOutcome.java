@@ -1,5 +1,7 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
+import java.util.List;
 /**
  * The result of applying a publish command. If messages were stored, it gives the queue offset of each by its position
  * in the log entry.
@@ -56,4 +58,19 @@ public sealed interface PublishOutcome {
 
     /** Nothing is stored: the topic was deleted before this entry, or has no such queue. */
     record NoSuchQueue() implements PublishOutcome {}
+
+    /**
+     * The result for messages whose IDs the application chose.
+     *
+     * @param locations the location of each message or of its original; see {@link ChosenIdTable#deduplicate}
+     */
+    record Located(List<MessageLocation> locations) implements PublishOutcome {
+        @Override
+        public long offset(int ordinal) {
+            return locations.get(ordinal).offset();
+        }
+    }
+
+    /** Nothing is stored: the topic has used up its share of the {@link ChosenIdTable}. */
+    record TooManyIds() implements PublishOutcome {}
 }

@@ -61,6 +61,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private volatile @Nullable TopicOffsets[] offsetsByTopicId = new @Nullable TopicOffsets[16];
     private volatile TrimPoint trim;
     private volatile ExpiryFloors expiryFloors;
+    private volatile ExpiringTopics expiringTopics;
     private final QueueIndexWriteBuffer.Limits bufferLimits;
     private volatile QueueIndexReader reader;
     private final LongAdder appendedCount = new LongAdder();
@@ -105,6 +106,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.appliedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
         this.expiryFloors = new ExpiryFloors(store);
+        this.expiringTopics = new ExpiringTopics(store);
         topics.beforeRetentionChange(this::recordExpiryFloor);
         topics.onDelete(this::onTopicDeleted);
         topics.onQueuesAdded(this::onQueuesAdded);
@@ -177,6 +179,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns whether no message expires by age at the given time; see {@link #suspendExpiryWhile}. */
     public boolean isExpirySuspended(long millis) {
         return expirySuspended.test(millis);
+    }
+
+    /** Returns false if no visible message of the topic has ever had a time to live. Does not block. */
+    public boolean hasExpiringMessages(int topicId) {
+        return expiringTopics.contains(topicId);
     }
 
     /** Returns the number of messages appended since this process started. */
@@ -527,6 +534,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Appends messages of one log entry to a queue, and returns the offset of the first.
      *
      * @param groups the hash of each message's FIFO message group (ordering key)
+     * @param ttls the {@linkplain MessageTtls#resolve resolved} times to live, which count from the timestamp
      * @param sizeBytes the messages' share of the entry; see {@link EntryShares}
      */
     public long append(
@@ -537,16 +545,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int count,
             long timestampMillis,
             TagHashes tags,
-            TagHashes groups,
-            int sizeBytes) {
+            TagHashes groups, MessageTtls ttls, int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
-        pendingWrites.put(
-                key(topic.topicId(), queueId, base),
-                ConsecutiveMessageRange.encode(
-                        logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore));
+        byte[] range = ConsecutiveMessageRange.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore);
+        pendingWrites.put(key(topic.topicId(), queueId, base), addTtls(topic, range, ttls));
         return base;
     }
 
@@ -558,15 +563,22 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int firstOrdinal,
             int count,
             long timestampMillis,
-            TagHashes tags,
-            int sizeBytes) {
+            TagHashes tags, MessageTtls ttls, int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(
                 logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
-        buffer.append(topic.topicId(), queueId, base, bytesBefore, run);
+        buffer.append(topic.topicId(), queueId, base, bytesBefore, addTtls(topic, run, ttls));
         savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         return base;
+    }
+
+    private byte[] addTtls(TopicView topic, byte[] range, MessageTtls ttls) {
+        if (ttls == MessageTtls.NONE) {
+            return range;
+        }
+        expiringTopics.add(topic.topicId());
+        return ConsecutiveMessageRange.withTtls(range, ttls);
     }
 
     void finishLogEntry(int topicId, long logIndex) {
@@ -623,6 +635,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         logBytes.reload(source);
         savedMessages.reload();
         expiryFloors = new ExpiryFloors(source);
+        expiringTopics = new ExpiringTopics(source);
         buffer = loadWriteBuffer(source, topics, bufferLimits, pendingWrites);
         reader = new QueueIndexReader(store, buffer);
         TrimPoint stored = loadTrimPoint(source, trim.generation + 1);
@@ -691,6 +704,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private void onTopicDeleted(int topicId) {
         savedMessages.onTopicDeleted(topicId);
         expiryFloors.onTopicDeleted(topicId);
+        expiringTopics.remove(topicId);
         dropOffsets(topicId);
         buffer.onTopicDeleted(topicId);
         pendingWrites.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
@@ -711,6 +725,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         logBytes.writeTo(batch);
         expiryFloors.writeTo(batch);
+        expiringTopics.writeTo(batch);
         cleaner.run(store, batch, dirtyQueueCount / 2);
     }
 

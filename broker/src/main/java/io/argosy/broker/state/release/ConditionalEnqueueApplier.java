@@ -1,5 +1,6 @@
 package io.argosy.broker.state.release;
 
+import io.argosy.broker.state.queue.MessageTtls;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PublishBatch;
@@ -89,7 +90,7 @@ public record ConditionalEnqueueApplier(
                 release.cause().deadLetteredOrRedrivenMessage().orElseThrow())) {
             return Outcome.NO_CAUSE;
         }
-        append(topic.get(), batch, 0, batch.count(), entry, entryTimeMillis);
+        append(topic.get(), batch, 0, batch.count(), MessageTtls.NONE, entry, entryTimeMillis);
         return Outcome.DONE;
     }
 
@@ -131,11 +132,12 @@ public record ConditionalEnqueueApplier(
             Optional<TopicView> topic,
             LogEntry entry,
             long entryTimeMillis) {
+        MessageTtls ttls = MessageTtls.of(batch);
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
             if (i == batch.count() || !pendingTable.markEnqueued(due.tickets().get(i), entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
-                    append(topic.get(), batch, first, i - first, entry, entryTimeMillis);
+                    append(topic.get(), batch, first, i - first, ttls.resolve(topic.get(), features), entry, entryTimeMillis);
                 }
                 first = i + 1;
             }
@@ -144,7 +146,7 @@ public record ConditionalEnqueueApplier(
     }
 
     private void append(
-            TopicView topic, PublishBatch batch, int first, int count, LogEntry entry, long entryTimeMillis) {
+            TopicView topic, PublishBatch batch, int first, int count, MessageTtls ttls, LogEntry entry, long entryTimeMillis) {
         // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
         // broker versions do not index them for this command, and all replicas must build the same index.
         TagHashes groups = topic.isFifo() && features.isOn(Feature.ATOMIC_SEND)
@@ -160,8 +162,7 @@ public record ConditionalEnqueueApplier(
                 count,
                 entryTimeMillis,
                 batch::tagHash,
-                groups,
-                sizeBytes);
+                groups, ttls, sizeBytes);
     }
 
     @Override

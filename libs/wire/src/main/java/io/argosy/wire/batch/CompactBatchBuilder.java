@@ -1,5 +1,6 @@
 package io.argosy.wire.batch;
 
+import java.util.OptionalInt;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -17,6 +18,7 @@ public final class CompactBatchBuilder {
     private static final int TAG_FIELD = 1;
     private static final int MESSAGE_KEY_FIELD = 2;
     private static final int MESSAGE_GROUP_FIELD = 17;
+    private static final int PRIORITY_FIELD = 22;
     private static final int USER_PROPERTIES_FIELD = 2;
     private static final int MAP_ENTRY_KEY_FIELD = 1;
     private static final int MAP_ENTRY_VALUE_FIELD = 2;
@@ -72,14 +74,19 @@ public final class CompactBatchBuilder {
         add(body, tag, keys, properties, Optional.empty());
     }
 
-    /** Adds a message. Either all messages of a batch must have a message group, or none. */
+    /** Adds a message without a priority. */
+    public void add(ByteBuffer body, Optional<String> tag, Collection<String> keys, Map<String, String> properties, Optional<String> messageGroup) {
+        add(body, tag, keys, properties, messageGroup, OptionalInt.empty());
+    }
+
+    /** Adds a message. Either all messages of a batch must have a message group, or all a priority, or none either. */
     public void add(
             ByteBuffer body,
             Optional<String> tag,
             Collection<String> keys,
             Map<String, String> properties,
-            Optional<String> messageGroup) {
-        if (tag.isEmpty() && keys.isEmpty() && properties.isEmpty() && messageGroup.isEmpty()) {
+            Optional<String> messageGroup, OptionalInt priority) {
+ if (tag.isEmpty() && keys.isEmpty() && properties.isEmpty() && messageGroup.isEmpty() && priority.isEmpty()) {
             add(body);
             return;
         }
@@ -111,6 +118,10 @@ public final class CompactBatchBuilder {
         if (messageGroup.isPresent()) {
             hasMessageGroups = true;
             system.writeStringField(MESSAGE_GROUP_FIELD, messageGroup.get());
+        }
+        if (priority.isPresent()) {
+            system.writeVarint(PRIORITY_FIELD << 3);
+            system.writeVarint(priority.getAsInt());
         }
         attributes.writeLengthPrefixed(system);
     }

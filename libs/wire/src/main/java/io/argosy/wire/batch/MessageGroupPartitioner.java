@@ -11,7 +11,7 @@ import java.util.List;
  *
  * <p>The leader reports the number in each SendMessage response for a FIFO topic. Older leaders do not report it, and
  * cannot read batches of FIFO messages either. A producer therefore sends FIFO messages individually until it has
- * learned the number.
+ * learned the number. A priority topic reports its number of queues in the same way, for batches of priority messages.
  */
 public final class MessageGroupPartitioner {
 

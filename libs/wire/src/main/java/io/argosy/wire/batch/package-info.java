@@ -41,6 +41,8 @@
  * </pre>
  *
  * <p>Each message group must map to the queue of its batch; see {@link io.argosy.wire.batch.MessageGroupPartitioner}.
+ * From feature level 18 on, all messages of a batch without the flags 4 and 8 may have the field priority of
+ * SystemProperties among their attributes. Each priority must map to the queue of the batch too.
  */
 @NullMarked
 package io.argosy.wire.batch;

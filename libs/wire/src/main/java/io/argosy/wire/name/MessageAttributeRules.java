@@ -15,6 +15,12 @@ public final class MessageAttributeRules {
     /** The maximum total size of the user properties, tag and keys. */
     public static final int BYTES_MAX = 16 << 10;
 
+    /** The user property that holds a message's time to live in milliseconds. */
+    public static final String TTL_PROPERTY = "ARGOSY_TTL_MS";
+
+    /** 366 days. Replicas ignore a longer time to live, so changing the limit needs a new feature level. */
+    public static final long TTL_MILLIS_MAX = 366L * 24 * 60 * 60 * 1000;
+
     /** The property names that RocketMQ servers use internally and reject as user properties. */
     private static final Set<String> RESERVED_KEYS = Set.of(
             "KEYS",
@@ -102,6 +108,10 @@ public final class MessageAttributeRules {
         if (RESERVED_KEYS.contains(name)) {
             return violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "user property " + name + " is reserved");
         }
+        if (name.equals(TTL_PROPERTY) && parseTtlMillis(value) == 0) {
+            return violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
+                    "the time to live (" + TTL_PROPERTY + ") must be a whole number of milliseconds from 1 to " + TTL_MILLIS_MAX + " (366 days)");
+        }
         return hasControlCharacter(name) || hasControlCharacter(value)
                 ? violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "a user property contains a control character")
                 : Optional.empty();
@@ -123,6 +133,19 @@ public final class MessageAttributeRules {
                         Code.MESSAGE_PROPERTIES_TOO_LARGE,
                         "user properties, tag and keys have " + bytes + " bytes, at most " + BYTES_MAX + " are allowed")
                 : Optional.empty();
+    }
+
+    /** Parses a value of {@link #TTL_PROPERTY}; returns 0 if it is invalid. */
+    public static long parseTtlMillis(String value) {
+        long millis = 0;
+        for (int i = 0; i < value.length(); i++) {
+            int digit = value.charAt(i) - '0';
+            millis = millis * 10 + digit;
+            if (digit < 0 || digit > 9 || millis > TTL_MILLIS_MAX) {
+                return 0;
+            }
+        }
+        return millis;
     }
 
     public static boolean hasControlCharacter(String text) {

@@ -1,5 +1,6 @@
 package io.argosy.client.internal.ordered;
 
+import java.util.OptionalInt;
 import io.argosy.client.Message;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
@@ -26,7 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sends ordered messages as batches, one batch per queue. Thread-safe.
+ * Sends ordered and priority messages as batches, one batch per queue. Thread-safe.
  *
  * <p>To deduplicate retries, the cluster remembers only the latest sequence number of each producer ID and queue. One
  * producer ID may therefore have only one batch per queue in flight. But a topic has several parallel send pipelines
@@ -129,7 +130,8 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         private int queueOf(OrderedMessage send) {
-            return MessageGroupPartitioner.queueOf(send.messageGroupHash, fifoQueueCount);
+            OptionalInt priority = send.originalMessage.priority();
+            return priority.isPresent() ? Math.min(priority.getAsInt(), fifoQueueCount - 1) : MessageGroupPartitioner.queueOf(send.messageGroupHash, fifoQueueCount);
         }
 
         void onBatchFinished() {
@@ -176,7 +178,7 @@ final class OrderedBatchSender implements AutoCloseable {
             }
             CompactBatchBuilder batch = new CompactBatchBuilder(new byte[bodiesBytes], HostName.LOCAL);
             for (Message message : messages) {
-                batch.add(message.body(), message.tag(), message.keys(), message.properties(), message.messageGroup());
+                batch.add(message.body(), message.tag(), message.keys(), message.properties(), message.messageGroup(), message.priority());
             }
             return batch.seal(header, codec);
         }

@@ -1,5 +1,6 @@
 package io.argosy.client.internal.ordered;
 
+import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
@@ -29,7 +30,7 @@ final class OrderedMessage extends PendingSend {
     private final UnbatchedForm unbatchedForm;
     private final @Nullable SendListener listener;
 
-    /** Whether the message may be moved to any queue, because it has no message group, queue index or partition key. */
+    /** Whether the message may be moved to any queue, as it has no message group, queue index, partition key or ID. */
     boolean allowsAnyQueue;
 
     /** A number that increases in the order in which the sender accepted its messages. */
@@ -98,7 +99,7 @@ final class OrderedMessage extends PendingSend {
             boolean waits = transactional
                     || originalMessage.deliverAt().isPresent()
                     || originalMessage.deliverAfter().isPresent();
-            if (waits || messageGroupHash == 0) {
+            if (waits || id.chosen() != null || (messageGroupHash == 0 && originalMessage.priority().isEmpty())) {
                 encodedMessage();
             }
         }
@@ -120,13 +121,17 @@ final class OrderedMessage extends PendingSend {
         return unbatchedForm.encodedMessage == null;
     }
 
+    boolean hasChosenId() {
+        return originalMessage.id().isPresent();
+    }
+
     io.argosy.proto.v2.Message unbatchedMessage() {
         return unbatchedForm.encodedMessage();
     }
 
     /** Changes the target queue. The message must be neither queued for sending nor in flight. */
     void moveToQueue(QueueRef other) {
-        unbatchedForm.queue = other;
+        unbatchedForm.queue = originalMessage.priority().isPresent() ? new QueueRef(other.topic(), other.group(), GrpcMessageEncoder.ANY_QUEUE_ID) : other;
         if (unbatchedForm.encodedMessage != null) {
             unbatchedForm.encodedMessage = null;
             unbatchedForm.encodedMessage();
@@ -134,6 +139,10 @@ final class OrderedMessage extends PendingSend {
     }
 
     void onStored(SenderToProducerCallbacks owner, SendResultEntry entry) {
+        if (hasChosenId()) {
+            QueueRef sentTo = unbatchedForm.queue;
+            unbatchedForm.queue = new QueueRef(sentTo.topic(), sentTo.group(), NamedProducerFields.queueIdOf(entry).orElseThrow());
+        }
         boolean waits = unbatchedForm.transactional || !entry.getRecallHandle().isEmpty();
         String transactionId = unbatchedForm.transactional ? entry.getTransactionId() : "";
         onStored(owner, unbatchedForm.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);

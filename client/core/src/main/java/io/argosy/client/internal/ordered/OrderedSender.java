@@ -1,5 +1,6 @@
 package io.argosy.client.internal.ordered;
 
+import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ArgosyException.Refused;
 import io.argosy.client.Message;
@@ -41,14 +42,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends messages that have a message group, and the delayed and transactional messages that cannot be batched.
+ * Sends messages that have a message group, a priority or a chosen ID, and the delayed and transactional messages that
+ * cannot be batched.
  *
  * <p>Each topic has a few lanes per broker group. A lane is a FIFO list of messages with one request in flight at a
  * time. All messages of a message group use the same lane, and a retry goes ahead of all later messages, so their order
  * is preserved across failures.
  *
- * <p>A lane starts with individual messages. Once a response has reported how message groups map to queues, the lane
- * sends batches ({@link OrderedBatchSender}). If a batch fails, the next request uses individual messages again, so
+ * <p>A lane starts with individual messages. Once a response has reported how message groups or priorities map to
+ * queues, the lane sends batches ({@link OrderedBatchSender}). If a batch fails, the next request uses individual messages again, so
  * that each gets its own status.
  *
  * <p>The cluster deduplicates individual messages by ID, but only for one minute. A message that may have been stored
@@ -104,9 +106,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         start();
     }
 
-    /** Returns whether the message has a message group or a delivery time, and so cannot go into an ordinary batch. */
+    /** Returns whether the message cannot go into an ordinary batch. */
     public static boolean handlesMessage(Message message) {
-        return message.messageGroup().isPresent()
+        return message.messageGroup().isPresent() || message.priority().isPresent() || message.id().isPresent()
                 || message.deliverAt().isPresent()
                 || message.deliverAfter().isPresent();
     }
@@ -135,14 +137,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                         name -> new TopicLaneSelector(route, firstQueueSeed, link.nanoTime(), link::isBrokerGroupDown));
         QueueRef queue = topic.chooseQueue(message);
         Instant now = link.settings().clock().instant();
+        MessageId id = message.id().isPresent() ? new MessageId(message.id().get()) : idGenerator.next(now);
         var single =
-                new OrderedMessage.UnbatchedForm(message, idGenerator.next(now), queue, half, signer.namespace(), now);
+                new OrderedMessage.UnbatchedForm(message, id, queue, half, signer.namespace(), now);
         runLockedThenSendReady(() -> {
             requireOpen();
             long deadlineNanos = link.nanoTime() + deliveryTimeoutNanos;
             OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushTracker);
-            OrderedLane lane = topic.chooseLane(send.messageGroupHash, queue.group());
-            send.allowsAnyQueue = message.messageGroup().isEmpty() && Partitioner.allowsAnyQueue(message);
+            OrderedLane lane = topic.chooseLane(send, queue);
+            send.allowsAnyQueue = message.messageGroup().isEmpty() && !send.hasChosenId() && Partitioner.allowsAnyQueue(message);
             send.sequence = ++acceptedMessageCount;
             lane.add(send);
             topic.pendingMessages++;
@@ -306,14 +309,17 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         long first = retryDeadlineNanos(lane.queuedSends.element(), now);
         long end = first;
         long sizeBytes = 0;
-        int groupQueues = lane.queuedSends.element().fitsInBatch() ? lane.fifoQueueCount : 0;
+        OrderedMessage head = lane.queuedSends.element();
+        // Only individual messages keep their IDs when they fail over to another broker group.
+        boolean mayFailOver = head.allowsAnyQueue && lane.topic.spansBrokerGroups();
+        int groupQueues = head.fitsInBatch() && !mayFailOver ? lane.fifoQueueCount : 0;
         List<OrderedMessage> sends = new ArrayList<>(Math.min(requestMessagesMax, lane.queuedSends.size()));
         while (!lane.queuedSends.isEmpty() && sends.size() < requestMessagesMax) {
             OrderedMessage next = lane.queuedSends.element();
             long nextEnd = retryDeadlineNanos(next, now);
             boolean fits = sizeBytes + next.sizeBytes <= options.batchBytesMax()
                     && nextEnd - first <= Math.min(deliveryDeadlineMarginNanos, REQUEST_DEADLINE_SPREAD_NANOS_MAX)
-                    && (groupQueues == 0 || next.fitsInBatch());
+                    && next.hasChosenId() == head.hasChosenId() && (groupQueues == 0 || next.fitsInBatch());
             if (!sends.isEmpty() && !fits) {
                 break;
             }
@@ -348,6 +354,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private void sendIndividually(Request request) {
         SendMessageRequest.Builder message = SendMessageRequest.newBuilder();
         request.sends.forEach(send -> message.addMessages(send.unbatchedMessage()));
+        if (request.sends.get(0).hasChosenId()) {
+            NamedProducerFields.setName(message, options.name().orElseThrow());
+        }
         long leftNanos = link.nanoTime();
         link.call(
                 new RequestTarget.Group(request.lane.brokerGroup),
@@ -413,7 +422,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             OrderedMessage send = request.sends.get(i);
             var entry = response.getEntries(i);
             Status status = entry.getStatus();
-            if (status.getCode() == Code.OK) {
+            if (status.getCode() == Code.OK && send.hasChosenId() && NamedProducerFields.queueIdOf(entry).isEmpty()) {
+                rerouteOrFail(request, send, producerCallbacks.toException(new CallFailure(CallFailure.Kind.UNKNOWN_OUTCOME, Code.UNSUPPORTED_VALUE,
+                        "the message was stored, possibly as a duplicate: broker group " + request.lane.brokerGroup + " does not support named producers; upgrade it")));
+            } else if (status.getCode() == Code.OK) {
                 request.finishSend(send, () -> send.onStored(producerCallbacks, entry));
             } else if (StatusCodeClassifier.isRetryable(status.getCode()) && retryDeadlineNanos(send, now) - now > 0) {
                 send.maybeStored |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
@@ -515,7 +527,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
         OrderedLane to = queue.group().equals(from.brokerGroup)
                 ? from
-                : from.topic.chooseLane(send.messageGroupHash, queue.group());
+                : from.topic.chooseLane(send, queue);
         if (send.messageGroupHash != 0 && !to.equals(from) && to.highestSentSequence > send.sequence) {
             return Optional.empty();
         }
@@ -564,13 +576,14 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * they are older. Called with the lock held.
      */
     private void failOver(OrderedLane from, QueueRef queue) {
-        OrderedLane to = from.topic.chooseLane(0, queue.group());
+        
         List<OrderedMessage> moved = from.removeMessagesEligibleForFailover();
         for (int i = moved.size() - 1; i >= 0; i--) {
             moved.get(i).moveToQueue(queue);
-            to.addFirst(moved.get(i));
-        }
-        markReadyIfDue(to);
+            OrderedLane to = from.topic.chooseLane(moved.get(i), queue);
+ to.addFirst(moved.get(i));
+ markReadyIfDue(to);
+ }
     }
 
     // --- Expiry, flush and close.

@@ -1,5 +1,7 @@
 package io.argosy.client.internal.ordered;
 
+import java.util.Objects;
+import java.util.stream.Collectors;
 import static io.argosy.client.internal.send.GrpcMessageEncoder.ANY_QUEUE_ID;
 
 import io.argosy.client.Message;
@@ -31,14 +33,13 @@ final class TopicLaneSelector {
      */
     static final int LANES_PER_BROKER_GROUP = 4;
 
-    private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> brokerGroups) {
-
-        static WritableQueues of(TopicRoute route) {
+    private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> brokerGroups, Map<String, List<RouteQueue>> byBrokerGroup) {
+ static WritableQueues of(TopicRoute route) {
             List<RouteQueue> writable = route.writableQueues();
             return new WritableQueues(
                     route,
                     writable,
-                    writable.stream().map(RouteQueue::group).distinct().toList());
+                    writable.stream().map(RouteQueue::group).distinct().toList(), writable.stream().collect(Collectors.groupingBy(RouteQueue::group)));
         }
     }
 
@@ -95,7 +96,8 @@ final class TopicLaneSelector {
         }
         OptionalInt wanted = Partitioner.queueIndexOf(message, queues.size());
         if (wanted.isEmpty()) {
-            return Partitioner.toQueueRef(nextQueue(now));
+            RouteQueue queue = message.id().isPresent() ? nextQueueForId(message.id().get(), now) : nextQueue(now);
+            return new QueueRef(name, queue.group(), message.priority().isPresent() ? ANY_QUEUE_ID : queue.queueId());
         }
         if (wanted.getAsInt() >= queues.size()) {
             throw MissingQueueErrors.noSuchQueue(wanted.getAsInt(), name, queues.size());
@@ -113,6 +115,16 @@ final class TopicLaneSelector {
             return Optional.empty();
         }
         return Optional.of(Partitioner.toQueueRef(nextQueue(now))).filter(queue -> !isGroupDown.test(queue.group()));
+    }
+
+    /** Returns the next queue of the only broker group that can recognize a duplicate, even if that group is down. */
+    private RouteQueue nextQueueForId(String id, WritableQueues now) {
+        List<RouteQueue> queues = Objects.requireNonNull(now.byBrokerGroup.get(brokerGroupOf(id, now.brokerGroups)));
+        return queues.get(Math.floorMod(roundRobinCounter, queues.size()));
+    }
+
+    boolean spansBrokerGroups() {
+        return writableQueues.brokerGroups.size() > 1;
     }
 
     /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
@@ -152,23 +164,30 @@ final class TopicLaneSelector {
 
     /**
      * Chooses the send pipeline (lane) for a message. Called with the lock held. All messages of a message group
-     * (ordering key) use the same lane, and other messages use the least loaded lane.
+     * (ordering key) use the same lane. So do all messages of one priority, and those with chosen IDs for one queue.
+     * Other messages use the least loaded lane.
      *
      * <p>The same hash selects a key's lane and its queue. The messages for one queue therefore mostly share a lane,
      * and form large batches.
-     *
-     * @param groupHash the hash of the message group, or 0 if there is none
      */
-    OrderedLane chooseLane(int groupHash, String brokerGroup) {
-        List<OrderedLane> all = lanesByBrokerGroup.computeIfAbsent(brokerGroup, group -> {
+    OrderedLane chooseLane(OrderedMessage send, QueueRef queue) {
+        List<OrderedLane> all = lanesByBrokerGroup.computeIfAbsent(queue.group(), group -> {
             List<OrderedLane> fresh = new ArrayList<>();
             for (int i = 0; i < LANES_PER_BROKER_GROUP; i++) {
                 fresh.add(new OrderedLane(this, group, i));
             }
             return fresh;
         });
-        if (groupHash != 0) {
-            return all.get(MessageGroupPartitioner.queueOf(groupHash, LANES_PER_BROKER_GROUP));
+        if (send.messageGroupHash != 0) {
+            return all.get(MessageGroupPartitioner.queueOf(send.messageGroupHash, LANES_PER_BROKER_GROUP));
+        }
+        OptionalInt priority = send.originalMessage.priority();
+        if (priority.isPresent()) {
+            // The lowest priorities have their own lanes, so that their backlog does not delay urgent messages.
+            return all.get(Math.min(priority.getAsInt(), LANES_PER_BROKER_GROUP - 1));
+        }
+        if (send.hasChosenId()) {
+            return all.get(queue.queueId() % LANES_PER_BROKER_GROUP);
         }
         OrderedLane best = all.get(0);
         for (OrderedLane lane : all) {

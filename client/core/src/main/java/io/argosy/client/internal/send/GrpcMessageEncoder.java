@@ -39,6 +39,7 @@ public final class GrpcMessageEncoder {
                 .addAllKeys(message.keys());
         message.tag().ifPresent(system::setTag);
         message.messageGroup().ifPresent(system::setMessageGroup);
+        message.priority().ifPresent(priority -> system.setPriority(priority).setMessageType(MessageType.PRIORITY));
         due.ifPresent(time -> system.setDeliveryTimestamp(ProtoTimes.toProto(time)));
         if (queue.queueId() != ANY_QUEUE_ID) {
             system.setQueueId(queue.queueId());

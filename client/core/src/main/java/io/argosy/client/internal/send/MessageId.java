@@ -1,12 +1,22 @@
 package io.argosy.client.internal.send;
 
+import org.jspecify.annotations.Nullable;
 import io.argosy.wire.batch.MessageIdFormatter;
 
-/** The components of a message ID, which {@link MessageIdFormatter} formats as text. */
-public record MessageId(long producerId, int timestampSeconds, int counter) {
+/** A message ID: the text that the application chose, or else components that {@link MessageIdFormatter} formats. */
+public record MessageId(long producerId, int timestampSeconds, int counter, @Nullable String chosen) {
+
+    public MessageId(long producerId, int timestampSeconds, int counter) {
+        this(producerId, timestampSeconds, counter, null);
+    }
+
+    public MessageId(String chosen) {
+        this(0, 0, 0, chosen);
+    }
+
 
     @Override
     public String toString() {
-        return MessageIdFormatter.format(producerId, timestampSeconds, counter);
+        return chosen != null ? chosen : MessageIdFormatter.format(producerId, timestampSeconds, counter);
     }
 }

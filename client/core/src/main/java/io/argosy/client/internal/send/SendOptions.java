@@ -1,5 +1,6 @@
 package io.argosy.client.internal.send;
 
+import java.util.Optional;
 import io.argosy.wire.batch.BodyCompressionCodec;
 import java.time.Duration;
 
@@ -13,4 +14,4 @@ public record SendOptions(
         Duration deliveryTimeout,
         int requestsInFlightMax,
         long bytesInFlightMax,
-        BodyCompressionCodec compression) {}
+        BodyCompressionCodec compression, Optional<String> name) {}

@@ -1,0 +1,52 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import io.argosy.broker.state.store.StateStore;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+
+/**
+ * The topics that have ever had a message with a time to live. Each has an empty row in {@link Family#META}, under
+ * {@code ttl-topic} and the topic id (4 bytes). The applier thread writes; any thread may read.
+ */
+final class ExpiringTopics {
+
+    private static final byte[] KEY_PREFIX = "ttl-topic".getBytes(StandardCharsets.US_ASCII);
+
+    private final Set<Integer> topicIds = ConcurrentHashMap.newKeySet();
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
+
+    ExpiringTopics(StateStore store) {
+        store.scan(Family.META, key(0), key(Integer.MAX_VALUE), (key, value) -> {
+            topicIds.add(ByteBuffer.wrap(key).getInt(KEY_PREFIX.length));
+            return true;
+        });
+    }
+
+    boolean contains(int topicId) {
+        return topicIds.contains(topicId);
+    }
+
+    void add(int topicId) {
+        if (topicIds.add(topicId)) {
+            writes.put(key(topicId), new byte[0]);
+        }
+    }
+
+    void remove(int topicId) {
+        if (topicIds.remove(topicId)) {
+            writes.delete(key(topicId));
+        }
+    }
+
+    void writeTo(StateStore.Batch batch) {
+        writes.drainTo(batch);
+    }
+
+    private static byte[] key(int topicId) {
+        return ByteBuffer.allocate(KEY_PREFIX.length + 4).put(KEY_PREFIX).putInt(topicId).array();
+    }
+}
