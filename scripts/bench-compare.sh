@@ -1,31 +1,46 @@
 #!/usr/bin/env bash
-# Runs the published comparison with Kafka and RocketMQ, and generates the benchmark pages and the README tables from it.
+# Runs the published comparison with other brokers, and generates the benchmark pages and the README tables from it.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/bench-common.sh"
 
 usage() {
   cat <<'EOF'
-Usage: scripts/bench-compare.sh [--parts PART,...] [--baseline CHECKOUT] [--rounds N] [--no-publish] [--dir DIR]
+Usage: scripts/bench-compare.sh [--parts PART,...] [--systems SYSTEM,...] [--baseline CHECKOUT] [--rounds N] [--no-publish] [--dir DIR]
        scripts/bench-compare.sh --publish-only [--dir DIR]
        scripts/bench.sh [--against SYSTEM,...] [--rows PART,...] [--minutes N] [--runs N] [--dir DIR]
        scripts/bench.sh --list-rows | --report [--dir DIR]
 
 Warms up each system, measures the systems in alternating rounds, and updates the benchmark pages and both READMEs.
 scripts/bench.sh publishes nothing.
-The published parts take up to 30 minutes on two cores, and need 12 GiB of memory and 50 GB of free disk space.
+The published parts take about two hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
 
-  --parts P,...        run only these parts (default: the four published parts)
-                         throughput  batched sends of 1 KiB and 100 B against Kafka, and the disk's write limit
-                         latency     2,000 sends per second, reading a backlog, and both together, against Kafka
-                         remoting    single sends of the RocketMQ remoting client, against RocketMQ
-                         queues      50,000 queues against 8 queues
-  --baseline CHECKOUT  also run the latency part on another built Argosy checkout; these results are not published
+  --parts P,...        run only these parts (default: all of the following except fifo-pause)
+                         throughput        batched sends of 1 KiB and 100 B against Kafka, and the disk's write limit
+                         throughput-1k     the same without 100 B
+                         latency           2,000 sends per second, reading a backlog, and both together, against Kafka
+                         consume           send, consume and acknowledge, against Kafka's share consumer and RabbitMQ
+                         end-to-end        latency from send to listener, against the same two
+                         fsync             batched sends against Kafka with fsync and TLS
+                         remoting          single sends of the RocketMQ remoting client, against RocketMQ
+                         consume-remoting  send, consume and acknowledge with that client, against RocketMQ
+                         consume-grpc      the same with the RocketMQ gRPC client
+                         queues            50,000 queues against 8 queues
+                         leader-kill       failover time of producers and consumers on all systems; one kill per round
+                         fifo-pause        the same for FIFO messages on Argosy, with all three clients at once
+                         delay             throughput-1k, consume and end-to-end with 1 ms between replicas; needs nft
+  --systems S,...      measure only argosy and these of kafka, rocketmq and rabbitmq (default: all)
+  --baseline CHECKOUT  also measure another built Argosy checkout, except in fsync, remoting and the last three parts;
+                       these results are not published
+  --warm-up-percent N  shorten only the warm-ups to N percent, which favors the systems that warm up fastest
   --rounds N           rounds per workload (default 5)
   --time-percent N     shorten all runs to N percent to try the command out; implies --no-publish
   --no-publish         leave the pages unchanged
   --publish-only       measure nothing, and generate the pages from the results in DIR
   --dir DIR            data, logs, libraries and results (default ./data/bench)
+
+RabbitMQ must be installed: put rabbitmq-server on PATH, or set BENCH_RABBITMQ_BIN to its directory.
+Argosy's client is the shaded jar that applications use. BENCH_CLIENT=plain measures the unshaded classes instead.
 
 Each result is appended to DIR/comparison.jsonl at once. A failed run does not stop the others, and makes the script
 exit with code 1. A part that you run again replaces its earlier results, unless it completes fewer rounds. Results of
@@ -36,7 +51,7 @@ that prefix. By default, scripts/bench.sh runs all of them for three rounds.
 
   --list-rows             list the unpublished parts, with their configurations and commands
   --rows P,..., --runs N  the same as --parts and --rounds
-  --against S,...         also measure kafka or rocketmq, which Maven downloads on first use (default: none)
+  --against S,...         also measure kafka, rocketmq or rabbitmq (default: none)
   --configurations C,...  run only these configurations, such as argosy,kafka-fsync (default: all of each system)
   --warm-up S             seconds before each measurement (default 30, at least 4)
   --seconds S             seconds to measure, excluding intervals that other processes disturb (default 60)
@@ -51,7 +66,15 @@ EOF
 # read_table NAME: prints the lines of workloads.txt or configurations.txt, without comments and padding.
 read_table() { sed '/^#/d; s/ *| */|/g' "benchmarks/src/main/resources/io/argosy/benchmarks/$1.txt"; }
 
-dir=$PWD/data/bench parts=throughput,latency,remoting,queues rounds=5 baseline='' publish=yes options=()
+list_rows() {
+  read_table workloads | awk -F '|' '{ printf "%-22s %s (%s)\n", $1, $5, $4 }'
+  printf '\n%s\n' 'Each line shows a part, its arguments for "argosy bench", and its configurations.'
+  echo "DATA stands for the cluster's directory. THROUGHPUT and LATENCY stand for these arguments of each configuration:"
+  read_table configurations | awk -F '|' '$4 { printf "  %-25s THROUGHPUT: %s%s\n", $1, $4, $5 ? "; LATENCY: " $5 : "" }'
+}
+
+parts=throughput,latency,consume,end-to-end,fsync,remoting,consume-remoting,consume-grpc,queues,leader-kill,delay
+dir=$PWD/data/bench selected=kafka,rocketmq,rabbitmq rounds=5 baseline='' publish=yes options=()
 rows='' against='' only='' report=no durations=()
 while [ $# -gt 0 ]; do
   case $1 in
@@ -60,13 +83,15 @@ while [ $# -gt 0 ]; do
     --baseline) need "$1" "a directory" "${2:-}"; baseline=$(absolute "$2"); shift 2 ;;
     --rounds | --runs) need_number "$1" 1 1000000 "${2:-}"; rounds=$2; shift 2 ;;
     --rows) need "$1" "comma-separated names" "${2:-}"; rows+=,$2 parts=$rows; shift 2 ;;
-    --against) need "$1" "kafka, rocketmq or both" "${2:-}"; against+=,$2; shift 2 ;;
+    --against) need "$1" "comma-separated names" "${2:-}"; against+=,$2; shift 2 ;;
     --configurations | --contestants) need "$1" "comma-separated names" "${2:-}"; only+=,$2; shift 2 ;;
     --seconds) need_number "$1" 1 1000000 "${2:-}"; durations+=("$1" "$2"); shift 2 ;;
     --minutes | --warm-up) need_number "$1" 0 1000000 "${2:-}"; durations+=("$1" "$2"); shift 2 ;;
-    --list-rows) read_table workloads | awk -F '|' '{ printf "%-22s %s (%s)\n", $1, $5, $4 }'; exit 0 ;;
+    --list-rows) list_rows; exit 0 ;;
     --report) report=yes; shift ;;
     --time-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); publish=no; shift 2 ;;
+    --warm-up-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    --systems) need "$1" "comma-separated names" "${2:-}"; selected=$2; shift 2 ;;
     --no-publish) publish=no; shift ;;
     --publish-only) parts=''; shift ;;
     -h | --help) usage; exit 0 ;;
@@ -74,18 +99,31 @@ while [ $# -gt 0 ]; do
   esac
 done
 if [ "$report" = yes ]; then
+  if ! grep -qs '"row"' "$dir"/results/*.jsonl; then
+    echo "there are no results in $dir/results; run scripts/bench.sh first, or pass the --dir of an earlier run" >&2
+    exit 1
+  fi
   build_benchmarks
   exec scripts/argosy bench report "$dir/results"
 fi
 
 # Select the parts. "available" collects the configurations of the unpublished ones, and "systems" those to download.
 available='' configurations='' systems=''
+# add_part SYSTEM...: selects the published part $part, which compares Argosy with these systems.
+add_part() {
+  options+=(--parts "${part//-/_}")
+  for system; do [[ ,$selected, != *,$system,* ]] || systems+=" $system"; done
+}
 set -f
 for part in ${parts//,/ }; do
   case $part in
-    throughput | latency) options+=(--parts "$part"); systems+=' kafka' ;;
-    remoting) options+=(--parts "$part"); configurations+=' argosy-classic' ;;
-    queues) options+=(--parts "$part") ;;
+    throughput | throughput-1k | latency | fsync) add_part kafka ;;
+    consume | end-to-end | delay) add_part kafka rabbitmq ;;
+    remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;
+    consume-grpc) add_part rocketmq; configurations+=' argosy-official' ;;
+    leader-kill) add_part kafka rocketmq rabbitmq ;;
+    fifo-pause) add_part; configurations+=' argosy-classic argosy-official' ;;
+    queues) add_part ;;
     *)
       found=no
       while IFS='|' read -r name _ _ names _; do
@@ -102,9 +140,10 @@ done
 set +f
 [ -n "$available" ] || [ -z "$against$only${durations[*]}" ] ||
   reject "--against, --configurations, --warm-up, --seconds and --minutes need an unpublished part"
-for system in ${against//,/ }; do
-  [ -x "benchmarks/systems/$system.sh" ] || reject "--against takes kafka and rocketmq, not '$system'"
+for system in ${against//,/ } ${selected//,/ }; do
+  grep -qF "|$system/" <(read_table configurations) || reject "there is no system '$system'"
 done
+[[ ${BENCH_CLIENT-shaded} =~ ^(shaded|plain)$ ]] || reject "BENCH_CLIENT takes shaded or plain, not '$BENCH_CLIENT'"
 for name in ${only//,/ }; do
   grep -q "^$name|" <(read_table configurations) || reject "there is no configuration '$name'"
 done
@@ -116,27 +155,36 @@ while IFS='|/' read -r name system _; do
 done < <(read_table configurations)
 [ -z "$baseline" ] || [ -d "$baseline/tools/cli/target/argosy-cli/lib" ] || [ -d "$baseline/cli/target/argosy-cli/lib" ] ||
   reject "$baseline is not a built Argosy checkout"
+shaded_jar() { compgen -G "$1/client/shaded/target/argosy-client-*.jar" | sed -n 1p; }
+[ -z "$baseline" ] || [ "${BENCH_CLIENT:-}" = plain ] || [ -n "$(shaded_jar "$baseline")" ] ||
+  reject "$baseline has no shaded client; run 'mvn package -DskipTests' there, or set BENCH_CLIENT=plain"
 [ -z "$baseline" ] || options+=(--baseline "$baseline")
 [ "$publish" = no ] || options+=(--publish)
 
 export BENCH_WORK=$dir
 delete_clusters() {
   local system
-  for system in kafka rocketmq argosy; do "benchmarks/systems/$system.sh" wipe || true; done
+  for system in kafka rocketmq rabbitmq argosy; do "benchmarks/systems/$system.sh" wipe || true; done
   BENCH_BASELINE=${baseline:-$PWD} benchmarks/systems/argosy.sh wipe || true
 }
 prepare_benchmark
+if [ -n "$parts" ] && [ "${BENCH_CLIENT:-}" != plain ]; then
+  for jar in {client/core,libs/wire,proto}/target/argosy-*.jar; do
+    [ "$(shaded_jar .)" -nt "$jar" ] || run_maven -pl client/shaded package
+  done
+fi
 
 # If a download fails, only the runs that need it fail.
 for system in $(xargs -n 1 <<<"argosy $systems" | sort -u); do "benchmarks/systems/$system.sh" prepare "$configurations" || true; done
 
 # RocketMQ listens on all interfaces, so everything runs in a network namespace that has only loopback.
-isolated=(unshare --map-root-user --net bash -c 'ip link set lo up && exec "$@"' -)
+# shellcheck disable=SC2016
+isolated=(unshare --map-root-user --net bash -c 'ip link set lo up && BENCH_NAMESPACE=$(readlink /proc/self/ns/net) exec "$@"' -)
 if ! "${isolated[@]}" true 2>/dev/null; then
   isolated=()
-  [[ $parts != *remoting* && $systems != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
+  [[ $systems != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
 fi
 
 run_logged "$dir/bench.log" "${isolated[@]}" "$(jdk_java)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
   -cp "tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain compare --dir "$dir" --commit "$commit" \
-  --rounds "$rounds" "${options[@]}" "${durations[@]}"
+  --rounds "$rounds" --systems "argosy,$selected" "${options[@]}" "${durations[@]}"

@@ -38,7 +38,10 @@ case ${1:-} in
     # An older baseline checkout has the CLI module at the top level.
     lib=$checkout/tools/cli/target/argosy-cli/lib
     [ -d "$lib" ] || lib=$checkout/cli/target/argosy-cli/lib
-    path=$(bench_path):$lib/* driver_options=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
+    # The shaded jar takes precedence over the unshaded client in lib, whose other libraries only create topics.
+    client=''
+    [ "${BENCH_CLIENT:-}" = plain ] || client=$(printf '%s:' "$checkout"/client/shaded/target/argosy-client-*.jar)
+    path=$(bench_path):$client$lib/* driver_options=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
     case " $* " in
       *" --driver official "*)
         path="$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*"

@@ -1,24 +1,28 @@
 #!/usr/bin/env bash
 # Apache Kafka: three nodes, each controller and broker, replication factor 3, min.insync.replicas 2.
-# Variants: default; fsync (log.flush.interval.messages=1, which is the topic setting flush.messages=1 for all topics).
+# Variants: default; fsync (log.flush.interval.messages=1, which is the topic setting flush.messages=1 for all topics);
+# fsync-tls (also TLS between replicas, as Argosy has).
 . "$(dirname "$0")/common.sh"
 work=$BENCH_WORK/kafka pids=$work/pids data=$work/data
 port() { echo $((24091 + $1)); }
+peer() { echo $((24141 + $1)); }
 controller() { echo $((24191 + $1)); }
 endpoints=127.0.0.1:$(port 1),127.0.0.1:$(port 2),127.0.0.1:$(port 3)
 
 configure() {
-  local n=$1
+  local n=$1 variant security=PLAINTEXT
+  variant=$(cat "$work/variant")
+  [ "$variant" != fsync-tls ] || security=SSL
   mkdir -p "$work/conf"
   cat >"$work/conf/$n.properties" <<EOF
 process.roles=broker,controller
 node.id=$n
 controller.quorum.voters=1@127.0.0.1:$(controller 1),2@127.0.0.1:$(controller 2),3@127.0.0.1:$(controller 3)
-listeners=PLAINTEXT://127.0.0.1:$(port "$n"),CONTROLLER://127.0.0.1:$(controller "$n")
-advertised.listeners=PLAINTEXT://127.0.0.1:$(port "$n")
+listeners=PLAINTEXT://127.0.0.1:$(port "$n"),PEER://127.0.0.1:$(peer "$n"),CONTROLLER://127.0.0.1:$(controller "$n")
+advertised.listeners=PLAINTEXT://127.0.0.1:$(port "$n"),PEER://127.0.0.1:$(peer "$n")
 controller.listener.names=CONTROLLER
-inter.broker.listener.name=PLAINTEXT
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
+inter.broker.listener.name=PEER
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,PEER:$security,CONTROLLER:PLAINTEXT
 log.dirs=$data/$n
 default.replication.factor=3
 min.insync.replicas=2
@@ -26,13 +30,33 @@ offsets.topic.replication.factor=3
 transaction.state.log.replication.factor=3
 transaction.state.log.min.isr=2
 share.coordinator.state.topic.replication.factor=3
+# The highest limit of unacknowledged messages per partition that Kafka allows.
+group.share.partition.max.record.locks=10000
+group.share.max.partition.max.record.locks=10000
+# The default socket buffers of about 100 KiB would limit replication over a link with delay.
+socket.send.buffer.bytes=-1
+socket.receive.buffer.bytes=-1
+replica.socket.receive.buffer.bytes=-1
 auto.create.topics.enable=false
 # The driver limits the size of each topic, so that the disk does not fill up.
 # Segments are deleted promptly, so that the deletion does not slow down another system's run.
 log.retention.check.interval.ms=1000
 log.segment.delete.delay.ms=1000
 EOF
-  if [ "$(cat "$work/variant")" = fsync ]; then echo log.flush.interval.messages=1 >>"$work/conf/$n.properties"; fi
+  if [ "$variant" != default ]; then echo log.flush.interval.messages=1 >>"$work/conf/$n.properties"; fi
+  [ $security = SSL ] || return 0
+  [ -f "$data/tls.p12" ] || "${java%java}keytool" -genkeypair -keyalg EC -dname CN=kafka -ext san=ip:127.0.0.1 \
+    -keystore "$data/tls.p12" -storepass benchmark
+  cat >>"$work/conf/$n.properties" <<EOF
+ssl.keystore.location=$data/tls.p12
+ssl.keystore.password=benchmark
+ssl.truststore.location=$data/tls.p12
+ssl.truststore.password=benchmark
+ssl.cipher.suites=TLS_AES_128_GCM_SHA256
+# Larger batches and fetches need fewer fsyncs.
+message.max.bytes=8388608
+replica.fetch.max.bytes=8388608
+EOF
 }
 
 start_node() {
@@ -56,7 +80,7 @@ case ${1:-} in
     rm -rf "$data" "$work/logs"
     mkdir -p "$work/logs" "$data"
     echo "${2:?variant}" >"$work/variant"
-    require_ports_free "$(port 1)" "$(port 2)" "$(port 3)" "$(controller 1)" "$(controller 2)" "$(controller 3)"
+    for n in 1 2 3; do require_ports_free "$(port $n)" "$(peer $n)" "$(controller $n)"; done
     for n in 1 2 3; do start_node $n; done
     for n in 1 2 3; do wait_port "$(port $n)" "$work/logs/$n.log"; done
     ;;
@@ -71,5 +95,5 @@ case ${1:-} in
       -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.BenchMain "$@" \
       --driver kafka --endpoints "$endpoints" --pids "$pids" --control "$self"
     ;;
-  *) sed -n '2,3p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,4p' "$0" >&2; exit 2 ;;
 esac

@@ -39,7 +39,8 @@ import java.util.function.Consumer;
  * {@code batchBytes}, {@code batchMessages}, {@code requestsInFlight} and {@code bytesInFlight} (the client's
  * defaults), {@code bufferBytes} (64 MiB), {@code maxBlockMillis} (30,000), {@code compression} (none), {@code kind}
  * (normal, fifo, delay for one minute, or transaction, which is counted when it commits), {@code consumer} (pull or
- * push) and {@code opsPorts} (comma-separated, in replica order). Connection options such as {@code secretFile},
+ * push), {@code messageGroups} (1,000, which FIFO messages use in turn)
+ * and {@code opsPorts} (comma-separated, in replica order). Connection options such as {@code secretFile},
  * {@code user} and {@code tls} come from the command line.
  */
 final class ArgosyDriver implements Driver {
@@ -54,6 +55,7 @@ final class ArgosyDriver implements Driver {
             "maxBlockMillis",
             "compression",
             "kind",
+            "messageGroups",
             "consumer",
             "opsPorts",
             "secretFile",
@@ -188,7 +190,8 @@ final class ArgosyDriver implements Driver {
                 .compression(
                         Compression.valueOf(setup.option("compression", "none").toUpperCase(Locale.ROOT)))
                 .build();
-        ProducerSender sender = new ProducerSender(own, producer, kind(), new AtomicInteger());
+        ProducerSender sender =
+                new ProducerSender(own, producer, kind(), setup.option("messageGroups", 1000), new AtomicInteger());
         return setup.option("maxBlockMillis", 30_000) == 0 ? sender.withRoutePrefetch() : sender;
     }
 
@@ -205,11 +208,9 @@ final class ArgosyDriver implements Driver {
         }
     }
 
-    private record ProducerSender(ArgosyClient client, Producer producer, Kind kind, AtomicInteger sentCount)
+    private record ProducerSender(
+            ArgosyClient client, Producer producer, Kind kind, int messageGroups, AtomicInteger sentCount)
             implements Sender {
-
-        /** The number of message groups (ordering keys) over which FIFO messages are spread in round-robin order. */
-        private static final int MESSAGE_GROUP_COUNT = 1000;
 
         private static final Duration DELAY = Duration.ofMinutes(1);
 
@@ -232,7 +233,7 @@ final class ArgosyDriver implements Driver {
                 case NORMAL, TRANSACTION -> Message.of(topic, body);
                 case FIFO ->
                     Message.builder(topic, body)
-                            .messageGroup("group-" + Math.floorMod(sentCount.getAndIncrement(), MESSAGE_GROUP_COUNT))
+                            .messageGroup("group-" + Math.floorMod(sentCount.getAndIncrement(), messageGroups))
                             .build();
                 case DELAY -> Message.builder(topic, body).deliverAfter(DELAY).build();
             };

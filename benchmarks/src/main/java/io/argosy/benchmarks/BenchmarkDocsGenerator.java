@@ -33,7 +33,7 @@ final class BenchmarkDocsGenerator {
             Path readme = root.resolve(language.selectTranslation("README.md", "README_zh.md"));
             Path page = root.resolve(
                     language.selectTranslation("docs/reference/benchmarks.md", "docs/zh/reference/benchmarks.md"));
-            pages.put(readme, replaceGenerated(readme, tables.formatSummaryTable()));
+            pages.put(readme, replaceGenerated(readme, tables.formatReadmeTable()));
             pages.put(page, replaceGenerated(page, tables.allTables()));
         }
         return pages;

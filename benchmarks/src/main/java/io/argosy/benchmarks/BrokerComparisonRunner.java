@@ -1,13 +1,20 @@
 package io.argosy.benchmarks;
 
 import static io.argosy.benchmarks.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.ComparisonResultLine.ARGOSY_GRPC_CLIENT;
+import static io.argosy.benchmarks.ComparisonResultLine.ARGOSY_REMOTING_CLIENT;
 import static io.argosy.benchmarks.ComparisonResultLine.KAFKA;
+import static io.argosy.benchmarks.ComparisonResultLine.KAFKA_FSYNC;
 import static io.argosy.benchmarks.ComparisonResultLine.MACHINE;
+import static io.argosy.benchmarks.ComparisonResultLine.RABBITMQ;
 import static io.argosy.benchmarks.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.ComparisonResultLine.ROCKETMQ_PROXY;
 import static io.argosy.benchmarks.ComparisonResultLine.SYSTEM_ARGOSY_BASELINE;
 import static io.argosy.benchmarks.ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES;
 
 import io.argosy.benchmarks.ComparisonResultLine.Kind;
+import io.argosy.benchmarks.LoadWorkerRequest.Action;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Runs the published comparison of brokers: warms each system up, then measures the systems in turn in short runs.
@@ -27,10 +36,20 @@ final class BrokerComparisonRunner {
 
     /** Groups of workloads that can be run separately, in the order in which they run. */
     enum Part {
+        /** The first workload of {@link #THROUGHPUT} alone. */
+        THROUGHPUT_1K,
         THROUGHPUT,
         LATENCY,
+        CONSUME,
+        END_TO_END,
+        FSYNC,
         REMOTING,
-        QUEUES
+        CONSUME_REMOTING,
+        CONSUME_GRPC,
+        QUEUES,
+        LEADER_KILL,
+        FIFO_PAUSE,
+        DELAY
     }
 
     /** Stores a line of the result file. */
@@ -51,11 +70,26 @@ final class BrokerComparisonRunner {
      * @param rounds how often each workload is measured on each system
      * @param scaleFactor the multiplier for all durations and for the number of backlog messages; less than 1 only for a
      *     quick test of the setup
+     * @param warmUpFactor a further multiplier for the warm-ups
      */
-    record Settings(int rounds, double scaleFactor) {}
+    record Settings(int rounds, double scaleFactor, double warmUpFactor) {}
+
+    /** Adds network delay between the replicas of clusters that start before the result is closed. */
+    interface ReplicaDelay {
+        Closeable start() throws IOException, InterruptedException;
+    }
 
     /** One workload on one broker system, with the name that identifies this pair in the result file. */
-    private record Candidate(String name, ComparedSystem system, Workload workload, WarmUpPolicy warmUp) {}
+    private record Candidate(String name, ComparedSystem system, Workload workload, WarmUpPolicy warmUp) {
+
+        Candidate with(Workload otherWorkload, WarmUpPolicy otherWarmUp) {
+            return new Candidate(name, system, otherWorkload, otherWarmUp);
+        }
+
+        Map<String, Double> run(Action action, double seconds) throws IOException, InterruptedException {
+            return system.run(LoadWorkerRequest.of(action, workload, seconds));
+        }
+    }
 
     private interface Task {
         void run(Candidate candidate, int round) throws Exception;
@@ -64,60 +98,112 @@ final class BrokerComparisonRunner {
     private static final int FAILURES_MAX = 2;
     private static final long BACKLOG_MESSAGES = 1_000_000;
 
-    private static final WarmUpPolicy ARGOSY_WARM_UP = WarmUpPolicy.ofSeconds(80, 120);
-    private static final WarmUpPolicy KAFKA_WARM_UP = WarmUpPolicy.ofSeconds(180, 220);
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.ofSeconds(20, 30);
 
-    private static final Map<String, String> ARGOSY_BATCHING_OPTIONS = Map.of("lingerMillis", "5");
-    private static final Map<String, String> KAFKA_BATCHING_OPTIONS =
-            Map.of("lingerMillis", "20", "batchBytes", "262144", "assign", "true", "receiveBufferBytes", "-1");
-
     private final Map<String, ComparedSystem> systems;
     private final Callable<Double> diskMegabytesPerSecond;
+    private final ReplicaDelay replicaDelay;
     private final Settings settings;
     private final Recorder recorder;
 
     /**
-     * @param systems the broker systems to compare, keyed by the names in {@link ComparisonResultLine}; the baseline (a
-     *     second Argosy checkout) may be absent
+     * @param systems the broker systems to compare, keyed by the names in {@link ComparisonResultLine}; all but Argosy
+     *     may be absent
      */
     BrokerComparisonRunner(
             Map<String, ComparedSystem> systems,
             Callable<Double> diskMegabytesPerSecond,
+            ReplicaDelay replicaDelay,
             Settings settings,
             Recorder recorder) {
         this.systems = Map.copyOf(systems);
         this.diskMegabytesPerSecond = diskMegabytesPerSecond;
+        this.replicaDelay = replicaDelay;
         this.settings = settings;
         this.recorder = recorder;
     }
 
-    /** Runs the given groups of workloads. Stops each broker system as soon as no remaining workload needs it. */
+    /** Runs the given groups of workloads, and then stops all systems. */
     void run(List<Part> parts) throws IOException, InterruptedException {
-        if (parts.contains(Part.THROUGHPUT)) {
-            measureThroughput();
+        for (Part part : parts.stream().distinct().sorted().toList()) {
+            switch (part) {
+                case THROUGHPUT_1K -> measureLargeBatchedSends();
+                case THROUGHPUT -> {
+                    if (!parts.contains(Part.THROUGHPUT_1K)) {
+                        measureLargeBatchedSends();
+                    }
+                    measureSmallBatchedSends();
+                }
+                case LATENCY -> measureLatency();
+                case CONSUME ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.CONSUME,
+                            candidates(ComparisonClients::consumed, KAFKA, ARGOSY, RABBITMQ, SYSTEM_ARGOSY_BASELINE));
+                case END_TO_END ->
+                    measureEndToEnd(ComparisonWorkload.END_TO_END, ARGOSY, RABBITMQ, KAFKA, SYSTEM_ARGOSY_BASELINE);
+                case FSYNC ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.THROUGHPUT_FSYNC,
+                            candidates(name -> ComparisonClients.batched(name, "fsync", 3), ARGOSY, KAFKA_FSYNC));
+                case REMOTING -> measureSingleSends();
+                case CONSUME_REMOTING ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.CONSUME_REMOTING,
+                            candidates(
+                                    name -> ComparisonClients.consumed(ROCKETMQ),
+                                    ARGOSY,
+                                    ROCKETMQ,
+                                    SYSTEM_ARGOSY_BASELINE));
+                case CONSUME_GRPC ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.CONSUME_GRPC,
+                            candidates(
+                                    name -> ComparisonClients.consumed(ComparisonClients.GRPC),
+                                    ARGOSY,
+                                    ROCKETMQ_PROXY,
+                                    SYSTEM_ARGOSY_BASELINE));
+                case QUEUES -> measureManyQueues();
+                case LEADER_KILL -> measureFailover();
+                case FIFO_PAUSE -> measureFifoFailover();
+                case DELAY -> measureWithReplicaDelay();
+            }
         }
-        if (parts.contains(Part.LATENCY)) {
-            measureLatency();
-        }
-        stop(ComparisonWorkload.LATENCY, KAFKA);
-        stop(ComparisonWorkload.LATENCY, SYSTEM_ARGOSY_BASELINE);
-        if (parts.contains(Part.REMOTING)) {
-            measureSingleSends();
-        }
-        stop(ComparisonWorkload.SINGLE_SENDS, ROCKETMQ);
-        if (parts.contains(Part.QUEUES)) {
-            measureManyQueues();
-        }
-        stop(ComparisonWorkload.MANY_QUEUES, ARGOSY);
+        stopAllExcept(ComparisonWorkload.DISK, List.of());
     }
 
-    private void measureThroughput() throws IOException, InterruptedException {
+    /** Returns a candidate with a full warm-up for each of the named systems that takes part in this comparison. */
+    private List<Candidate> candidates(Function<String, Workload> workload, String... names) {
+        return Stream.of(names)
+                .filter(systems::containsKey)
+                .map(name -> new Candidate(name, system(name), workload.apply(name), fullWarmUp(name)))
+                .toList();
+    }
+
+    private static WarmUpPolicy fullWarmUp(String name) {
+        return switch (name) {
+            case KAFKA, KAFKA_FSYNC -> WarmUpPolicy.ofSeconds(180, 220);
+            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.ofSeconds(130, 160);
+            // Erlang compiles code when it loads it.
+            case RABBITMQ -> SHORT_WARM_UP;
+            default -> WarmUpPolicy.ofSeconds(80, 120);
+        };
+    }
+
+    /** Returns the workload of batched 1 KiB messages, which is also the first warm-up for other send workloads. */
+    private static Workload batched(String name) {
+        return ComparisonClients.batched(name, "batched", 64);
+    }
+
+    private Candidate candidateWithBatchedWorkload(String name) {
+        return new Candidate(name, system(name), batched(name), fullWarmUp(name));
+    }
+
+    private void measureLargeBatchedSends() throws IOException, InterruptedException {
         ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_1K;
         runInterleaved(
                 row,
-                List.of(candidateWithBatchedWorkload(ARGOSY), candidateWithBatchedWorkload(KAFKA)),
+                candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE),
                 (candidate, round) -> {
                     warmUp(row, candidate);
                     if (round > 0 && candidate.name.equals(ARGOSY)) {
@@ -125,30 +211,108 @@ final class BrokerComparisonRunner {
                     }
                     warmUpAndMeasureProducing(row, candidate, round, 10);
                 });
-        List<Candidate> small = new ArrayList<>();
-        for (String name : List.of(ARGOSY, KAFKA)) {
-            small.add(new Candidate(
-                    name,
-                    system(name),
-                    candidateWithBatchedWorkload(name).workload.withBodyBytes(100),
-                    SHORT_WARM_UP));
-        }
-        runInterleaved(ComparisonWorkload.THROUGHPUT_100, small, (candidate, round) -> {
-            warmUp(ComparisonWorkload.THROUGHPUT_100, candidateWithBatchedWorkload(candidate.name));
-            warmUpAndMeasureProducing(ComparisonWorkload.THROUGHPUT_100, candidate, round, 8);
+    }
+
+    private void measureSmallBatchedSends() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_100;
+        runInterleaved(
+                row,
+                candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE),
+                (candidate, round) -> {
+                    warmUp(row, candidate);
+                    warmUpAndMeasureProducing(
+                            row, candidate.with(candidate.workload.withBodyBytes(100), SHORT_WARM_UP), round, 8);
+                });
+    }
+
+    /** Measures each candidate's workload. Deletes the topics before and after it, to limit the disk space. */
+    private void measureOnNewTopic(ComparisonWorkload row, List<Candidate> candidates)
+            throws IOException, InterruptedException {
+        runInterleaved(row, candidates, (candidate, round) -> {
+            if (round == 0 && candidate.name.equals(KAFKA)) {
+                candidate.system.run(LoadWorkerRequest.deleteTopic(batched(KAFKA)));
+            }
+            warmUpAndMeasureProducing(row, candidate, round, 8);
+            deleteTopicAfterLastRound(candidate, round);
         });
     }
 
-    /** Returns the workload of batched 1 KiB messages, which is also the first warm-up after a system starts. */
-    private Candidate candidateWithBatchedWorkload(String name) {
-        return name.equals(KAFKA)
-                ? new Candidate(
-                        name, system(name), Workload.of(KAFKA, KAFKA_BATCHING_OPTIONS, "batched", 64), KAFKA_WARM_UP)
-                : new Candidate(
-                        name,
-                        system(name),
-                        Workload.of(ARGOSY, ARGOSY_BATCHING_OPTIONS, "batched", 64),
-                        ARGOSY_WARM_UP);
+    private void deleteTopicAfterLastRound(Candidate candidate, int round) throws IOException, InterruptedException {
+        if (round == settings.rounds) {
+            candidate.system.run(LoadWorkerRequest.deleteTopic(candidate.workload));
+            candidate.system.awaitIdle();
+        }
+    }
+
+    private void measureEndToEnd(ComparisonWorkload row, String... names) throws IOException, InterruptedException {
+        runInterleaved(row, candidates(ComparisonClients::lowRate, names), (candidate, round) -> {
+            // At the measured rate, the JIT compiler would need many minutes.
+            warmUp(row, candidate.with(candidate.workload.withRate(2000), candidate.warmUp));
+            warmUpAndMeasureProducing(row, candidate.with(candidate.workload, SHORT_WARM_UP), round, 8);
+            deleteTopicAfterLastRound(candidate, round);
+        });
+    }
+
+    private void measureWithReplicaDelay() throws IOException, InterruptedException {
+        stopAllExcept(ComparisonWorkload.DELAYED_THROUGHPUT, List.of());
+        Closeable delay = replicaDelay.start();
+        try (delay) {
+            measureOnNewTopic(
+                    ComparisonWorkload.DELAYED_THROUGHPUT, candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));
+            measureOnNewTopic(
+                    ComparisonWorkload.DELAYED_CONSUME, candidates(ComparisonClients::consumed, ARGOSY, KAFKA));
+            measureEndToEnd(ComparisonWorkload.DELAYED_END_TO_END, ARGOSY, RABBITMQ);
+        }
+    }
+
+    private void measureFailover() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.FAILOVER;
+        stopAllExcept(row, List.of());
+        runInterleaved(
+                row,
+                candidates(ComparisonClients::lowRate, ARGOSY, KAFKA, RABBITMQ, ROCKETMQ),
+                (candidate, round) -> killLeader(row, List.of(candidate), round, 10));
+    }
+
+    private void measureFifoFailover() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.FIFO_FAILOVER;
+        List<Candidate> clients = List.of(
+                new Candidate(ARGOSY, system(ARGOSY), ComparisonClients.fifo(ARGOSY), SHORT_WARM_UP),
+                new Candidate(
+                        ARGOSY_GRPC_CLIENT,
+                        system(ARGOSY),
+                        ComparisonClients.fifo(ComparisonClients.GRPC),
+                        SHORT_WARM_UP),
+                new Candidate(ARGOSY_REMOTING_CLIENT, system(ARGOSY), ComparisonClients.fifo(ROCKETMQ), SHORT_WARM_UP));
+        stopAllExcept(row, List.of());
+        runInterleaved(row, clients.subList(0, 1), (first, round) -> killLeader(row, clients, round, 1));
+    }
+
+    /** Kills the leader of one system while all given clients use it, and restarts it once they have recovered. */
+    private void killLeader(ComparisonWorkload row, List<Candidate> clients, int round, double catchUpSeconds)
+            throws IOException, InterruptedException {
+        for (Candidate client : clients) {
+            warmUp(row, client.with(client.workload, SHORT_WARM_UP));
+        }
+        if (round == 0) {
+            return;
+        }
+        for (Candidate client : clients) {
+            client.run(Action.START_LOAD, 0);
+        }
+        try {
+            clients.get(0).run(Action.KILL_LEADER, 0);
+            for (Candidate client : clients) {
+                try {
+                    var pauses = client.run(Action.FINISH_LOAD, ConsumingSender.TIMEOUT_SECONDS);
+                    recorder.record(Kind.ROUND, row, client.name, round, pauses, Map.of());
+                } catch (IOException e) {
+                    recordFailure(row, client.name, round, e);
+                }
+            }
+        } finally {
+            clients.get(0).run(Action.RESTART_NODE, scaledSeconds(catchUpSeconds));
+        }
     }
 
     private void measureLatency() throws IOException, InterruptedException {
@@ -160,9 +324,8 @@ final class BrokerComparisonRunner {
                 // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
                 // without lingering.
                 Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
-                Workload paced = Workload.of(
-                                candidateWithBatchedWorkload(name).workload.driver(), options, "paced", 4)
-                        .withRate(2000);
+                Workload paced =
+                        Workload.of(batched(name).driver(), options, "paced", 4).withRate(2000);
                 candidates.add(new Candidate(name, system(name), paced, SHORT_WARM_UP));
             }
         }
@@ -199,30 +362,26 @@ final class BrokerComparisonRunner {
                 Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
         runInterleaved(
                 ComparisonWorkload.SINGLE_SENDS,
-                List.of(
-                        new Candidate(ARGOSY, system(ARGOSY), single, WarmUpPolicy.ofSeconds(60, 90)),
-                        new Candidate(ROCKETMQ, system(ROCKETMQ), single, WarmUpPolicy.ofSeconds(130, 160))),
+                candidates(name -> single, ARGOSY, ROCKETMQ),
                 (candidate, round) -> warmUpAndMeasureProducing(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
     }
 
     private void measureManyQueues() throws IOException, InterruptedException {
-        Workload many =
-                Workload.of(ARGOSY, ARGOSY_BATCHING_OPTIONS, "many", 50_000).toEveryQueue();
-        Workload few = Workload.of(ARGOSY, ARGOSY_BATCHING_OPTIONS, "few", 8).toEveryQueue();
-        runInterleaved(
-                ComparisonWorkload.MANY_QUEUES,
-                List.of(
-                        new Candidate(ARGOSY, system(ARGOSY), many, WarmUpPolicy.ofSeconds(30, 45)),
-                        new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15))),
-                (candidate, round) -> {
-                    warmUp(ComparisonWorkload.MANY_QUEUES, candidateWithBatchedWorkload(ARGOSY));
-                    warmUpAndMeasureProducing(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
-                });
+        Workload many = ComparisonClients.batched(ARGOSY, "many", 50_000).toEveryQueue();
+        Workload few = ComparisonClients.batched(ARGOSY, "few", 8).toEveryQueue();
+        List<Candidate> candidates = new ArrayList<>(candidates(name -> many, ARGOSY, SYSTEM_ARGOSY_BASELINE));
+        candidates.replaceAll(candidate -> candidate.with(many, WarmUpPolicy.ofSeconds(30, 45)));
+        candidates.add(new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15)));
+        runInterleaved(ComparisonWorkload.MANY_QUEUES, candidates, (candidate, round) -> {
+            warmUp(ComparisonWorkload.MANY_QUEUES, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
+            warmUpAndMeasureProducing(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
+        });
     }
 
     /** Runs the task for each candidate in turn, in every round. Round 0 is the warm-up and has no results. */
     private void runInterleaved(ComparisonWorkload row, List<Candidate> candidates, Task task)
             throws IOException, InterruptedException {
+        stopAllExcept(row, candidates);
         Map<String, Integer> failures = new HashMap<>();
         for (int round = 0; round <= settings.rounds; round++) {
             for (Candidate candidate : candidates) {
@@ -278,7 +437,7 @@ final class BrokerComparisonRunner {
             return;
         }
         candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
-        WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scaleFactor);
+        WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scaleFactor * settings.warmUpFactor);
         LoadWorkerRequest step =
                 LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS)));
         List<Double> cpu = new ArrayList<>();
@@ -305,11 +464,19 @@ final class BrokerComparisonRunner {
         }
     }
 
+    /** Frees memory and disk space, and the ports that the variants of one system share. */
+    private void stopAllExcept(ComparisonWorkload row, List<Candidate> needed)
+            throws IOException, InterruptedException {
+        for (String name : systems.keySet()) {
+            if (needed.stream().noneMatch(candidate -> candidate.name.equals(name))) {
+                stop(row, name);
+            }
+        }
+    }
+
     private void stop(ComparisonWorkload row, String name) throws IOException, InterruptedException {
         try {
-            if (systems.containsKey(name)) {
-                system(name).stop();
-            }
+            system(name).stop();
         } catch (IOException e) {
             recordFailure(row, name, 0, e);
         }

@@ -50,6 +50,12 @@ final class CompareCommand implements Callable<Integer> {
     @Option(names = "--time-percent", defaultValue = "100")
     private int timePercent;
 
+    @Option(names = "--warm-up-percent", defaultValue = "100")
+    private int warmUpPercent;
+
+    @Option(names = "--systems", split = ",")
+    private List<String> systemScripts = List.of();
+
     @Option(names = "--publish")
     private boolean publish;
 
@@ -92,7 +98,7 @@ final class CompareCommand implements Callable<Integer> {
     }
 
     private BrokerComparisonRunner.Settings settings() {
-        return new BrokerComparisonRunner.Settings(rounds, timePercent / 100.0);
+        return new BrokerComparisonRunner.Settings(rounds, timePercent / 100.0, warmUpPercent / 100.0);
     }
 
     private ComparedSystem clusterFor(CommandWorkload workload) {
@@ -120,7 +126,13 @@ final class CompareCommand implements Callable<Integer> {
         };
         // No cleanup is needed here. scripts/bench-compare.sh stops the clusters even if this process crashes, and the
         // client processes exit when their standard input closes.
-        new BrokerComparisonRunner(systems, disk, settings(), this::recordResult).run(parts);
+        new BrokerComparisonRunner(
+                        systems,
+                        disk,
+                        () -> new ReplicaDelayProxy(ROOT.resolve("benchmarks/systems/delay.sh")),
+                        settings(),
+                        this::recordResult)
+                .run(parts);
     }
 
     private Map<String, ComparedSystem> systems(Duration settleMax) {
@@ -130,6 +142,17 @@ final class CompareCommand implements Callable<Integer> {
         setups.put(ComparisonResultLine.KAFKA, clusterSetup("kafka", "default", environment, "kafka/pids", false));
         setups.put(
                 ComparisonResultLine.ROCKETMQ, clusterSetup("rocketmq", "dledger", environment, "rocketmq/pids", true));
+        setups.put(
+                ComparisonResultLine.KAFKA_FSYNC, clusterSetup("kafka", "fsync-tls", environment, "kafka/pids", false));
+        setups.put(
+                ComparisonResultLine.ROCKETMQ_PROXY,
+                clusterSetup("rocketmq", "proxy", environment, "rocketmq/pids", true));
+        setups.put(
+                ComparisonResultLine.RABBITMQ,
+                clusterSetup("rabbitmq", "default", environment, "rabbitmq/pids", false));
+        setups.values()
+                .removeIf(setup ->
+                        systemScripts.stream().noneMatch(name -> setup.script().endsWith(name + ".sh")));
         if (baseline != null) {
             Map<String, String> other =
                     Map.of("BENCH_WORK", directory.toString(), "BENCH_BASELINE", baseline.toString());
@@ -191,6 +214,7 @@ final class CompareCommand implements Callable<Integer> {
                 "memoryGiB", Long.toString(Math.round(memoryKib / 1048576.0)),
                 "fileSystem", Files.getFileStore(directory).type(),
                 "kernel", System.getProperty("os.version").split("-", -1)[0],
+                "client", System.getenv().getOrDefault("BENCH_CLIENT", "shaded"),
                 "java", System.getProperty("java.version"));
     }
 

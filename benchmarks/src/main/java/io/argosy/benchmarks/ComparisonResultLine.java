@@ -24,11 +24,16 @@ record ComparisonResultLine(
 
     static final String ARGOSY = "argosy";
     static final String SYSTEM_ARGOSY_FEW_QUEUES = "argosy-8-queues";
+    static final String ARGOSY_GRPC_CLIENT = "argosy-grpc";
+    static final String ARGOSY_REMOTING_CLIENT = "argosy-remoting";
     /** A second Argosy checkout to compare with. Its results are never published. */
     static final String SYSTEM_ARGOSY_BASELINE = "baseline";
 
     static final String KAFKA = "kafka";
     static final String ROCKETMQ = "rocketmq";
+    static final String KAFKA_FSYNC = "kafka-fsync";
+    static final String ROCKETMQ_PROXY = "rocketmq-proxy";
+    static final String RABBITMQ = "rabbitmq";
     static final String MACHINE = "machine";
 
     /** What a line of the result file records. */

@@ -14,6 +14,26 @@ import org.jspecify.annotations.Nullable;
 /** Formats the results of a {@link BrokerComparisonRunner} as Markdown. */
 final class ComparisonTables {
 
+    private record Figure(ComparisonWorkload row, String metric) {}
+
+    private static final int README_ROWS_MAX = 10;
+    /** The README shows the first ten of these that were measured, whichever system is ahead. */
+    private static final List<Figure> README_FIGURES = List.of(
+            new Figure(ComparisonWorkload.CONSUME, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.END_TO_END, ComparisonMetricNames.P50),
+            new Figure(ComparisonWorkload.END_TO_END, ComparisonMetricNames.P99),
+            new Figure(ComparisonWorkload.THROUGHPUT_1K, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.THROUGHPUT_FSYNC, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.MANY_QUEUES, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.DRAIN, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.DRAIN_RATE),
+            new Figure(ComparisonWorkload.CONSUME_GRPC, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.FAILOVER, ComparisonMetricNames.DELIVERY_PAUSE),
+            new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.P99),
+            new Figure(ComparisonWorkload.SINGLE_SENDS, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.THROUGHPUT_100, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.LATENCY, ComparisonMetricNames.P99));
+
     private final ComparisonResults results;
     private final DocumentationLanguage language;
 
@@ -24,6 +44,31 @@ final class ComparisonTables {
 
     /** Returns a table of each workload's median and range, followed by a description of the machine. */
     String formatSummaryTable() {
+        List<String> rows = new ArrayList<>();
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
+            for (String other : systems(row)) {
+                if (isMeasured(row) && !other.equals(ComparisonResultLine.ARGOSY)) {
+                    row.summaryMetrics().forEach(metric -> rows.add(formatSummaryRow(row, other, metric)));
+                }
+            }
+        }
+        return formatSummary(rows);
+    }
+
+    /** Returns the main rows of the summary table. */
+    String formatReadmeTable() {
+        return formatSummary(README_FIGURES.stream()
+                .filter(figure -> isMeasured(figure.row))
+                .limit(README_ROWS_MAX)
+                .map(figure -> formatSummaryRow(figure.row, figure.row.referenceSystem(), figure.metric))
+                .toList());
+    }
+
+    private boolean isMeasured(ComparisonWorkload row) {
+        return systems(row).stream().anyMatch(system -> hasRounds(row, system));
+    }
+
+    private String formatSummary(List<String> rows) {
         if (results.lines().isEmpty()) {
             return language.selectTranslation("No results have been recorded yet.\n", "尚未记录任何结果。\n");
         }
@@ -34,13 +79,7 @@ final class ComparisonTables {
                 language.selectTranslation("Compared with", "对比对象"),
                 language.selectTranslation("Its result", "对比对象的结果"),
                 language.selectTranslation("Ratio", "比值"))));
-        for (ComparisonWorkload row : ComparisonWorkload.values()) {
-            for (String other : systems(row)) {
-                if (!other.equals(ComparisonResultLine.ARGOSY)) {
-                    row.summaryMetrics().forEach(metric -> text.append(formatSummaryRow(row, other, metric)));
-                }
-            }
-        }
+        rows.forEach(text::append);
         text.append('\n')
                 .append(language.selectTranslation(
                         "Each result is the median of the rounds, followed by their range. The ratio is Argosy's median"
@@ -52,13 +91,19 @@ final class ComparisonTables {
 
     /** Describes the settings of {@link BrokerComparisonRunner} that differ between the systems. */
     private String describeTestConditions() {
-        return language.selectTranslation("""
-                - Each system runs three replicas. Argosy uses fsync and TLS between replicas; Kafka and RocketMQ use neither.
-                - Batched sends use a linger of 5 ms for Argosy, and 20 ms with 256 KiB batches for Kafka. The latency rows use the defaults, 1 ms and 5 ms.
+        String conditions = language.selectTranslation("""
+                - Each system runs three replicas. Argosy uses fsync and TLS between replicas, and RabbitMQ only fsync. Kafka and RocketMQ use neither, unless the row says so.
+                - Batched sends use a linger of 5 ms for Argosy, and 20 ms with batches of at least 256 KiB for Kafka. At 2,000 sends per second, they use their defaults, 1 ms and 5 ms.
+                """, """
+                - 每个系统都运行三个副本。Argosy 使用 fsync，副本之间使用 TLS；RabbitMQ 只使用 fsync。除非该行另有说明，Kafka 和 RocketMQ 两者都不使用。
+                - 批量发送时，Argosy 的 linger 为 5 ms；Kafka 为 20 ms，批次大小至少为 256 KiB。每秒发送 2,000 条时使用各自的默认值 1 ms 和 5 ms。
+                """);
+        boolean shaded = results.machineDescription()
+                .filter(machine -> "shaded".equals(machine.details().get("client")))
+                .isPresent();
+        return shaded ? conditions : conditions + language.selectTranslation("""
                 - The Argosy Java client was measured unshaded. The shaded `argosy-client` that applications use lacks epoll and BoringSSL, so its results can differ.
                 """, """
-                - 每个系统都运行三个副本。Argosy 使用 fsync，副本之间使用 TLS；Kafka 和 RocketMQ 两者都不使用。
-                - 批量发送时，Argosy 的 linger 为 5 ms；Kafka 为 20 ms，批次大小为 256 KiB。测量延迟时使用各自的默认值 1 ms 和 5 ms。
                 - 测量使用未经 shade 的 Argosy Java 客户端。应用使用的 `argosy-client` 经过 shade，不含 epoll 和 BoringSSL，结果可能不同。
                 """);
     }
@@ -67,7 +112,7 @@ final class ComparisonTables {
     String allTables() {
         StringBuilder text = new StringBuilder(formatSummaryTable());
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
-            if (systems(row).stream().anyMatch(system -> hasRounds(row, system))) {
+            if (isMeasured(row)) {
                 text.append("\n### ").append(title(row)).append("\n\n").append(roundsTable(row));
             }
         }
@@ -75,8 +120,10 @@ final class ComparisonTables {
     }
 
     private List<String> systems(ComparisonWorkload row) {
-        return Stream.of(
-                        ComparisonResultLine.ARGOSY, row.referenceSystem(), ComparisonResultLine.SYSTEM_ARGOSY_BASELINE)
+        return Stream.concat(
+                        Stream.of(ComparisonResultLine.ARGOSY, row.referenceSystem()),
+                        results.lines().stream().map(ComparisonResultLine::system))
+                .distinct()
                 .filter(system -> system.equals(row.referenceSystem()) || hasRounds(row, system))
                 .toList();
     }
@@ -209,8 +256,27 @@ final class ComparisonTables {
             case DRAIN -> language.selectTranslation("Reading a backlog, 1 KiB", "读取堆积的消息，1 KiB");
             case LATENCY_DURING_DRAIN ->
                 language.selectTranslation("2,000 sends per second while a backlog is read", "读取堆积消息的同时每秒发送 2,000 条");
+            case CONSUME -> language.selectTranslation("Send, consume and acknowledge, 1 KiB", "发送、消费并确认，1 KiB");
+            case CONSUME_GRPC ->
+                language.selectTranslation(
+                        "Send, consume and acknowledge, RocketMQ gRPC client", "发送、消费并确认，RocketMQ gRPC 客户端");
+            case CONSUME_REMOTING ->
+                language.selectTranslation(
+                        "Send, consume and acknowledge, RocketMQ remoting client", "发送、消费并确认，RocketMQ Remoting 客户端");
+            case END_TO_END ->
+                language.selectTranslation("From send to listener, 200 messages per second", "从发送到监听器，每秒 200 条");
+            case THROUGHPUT_FSYNC -> language.selectTranslation("Batched sends, 1 KiB, 3 queues", "批量发送，1 KiB，3 个队列");
+            case FAILOVER -> language.selectTranslation("Failover after the leader is killed", "Leader 被终止后的故障转移");
+            case FIFO_FAILOVER -> language.selectTranslation("Failover of FIFO messages", "顺序消息的故障转移");
+            case DELAYED_THROUGHPUT -> delayedTitle(ComparisonWorkload.THROUGHPUT_1K);
+            case DELAYED_CONSUME -> delayedTitle(ComparisonWorkload.CONSUME);
+            case DELAYED_END_TO_END -> delayedTitle(ComparisonWorkload.END_TO_END);
             case DISK -> language.selectTranslation("Write limit of the disk", "磁盘的写入上限");
         };
+    }
+
+    private String delayedTitle(ComparisonWorkload row) {
+        return title(row) + language.selectTranslation(", 1 ms between replicas", "，副本间延迟 1 ms");
     }
 
     private String displayName(String system) {
@@ -221,6 +287,15 @@ final class ComparisonTables {
             case ComparisonResultLine.SYSTEM_ARGOSY_BASELINE -> language.selectTranslation("Baseline", "基线");
             case ComparisonResultLine.KAFKA -> "Kafka";
             case ComparisonResultLine.ROCKETMQ -> "RocketMQ";
+            case ComparisonResultLine.RABBITMQ -> "RabbitMQ";
+            case ComparisonResultLine.KAFKA_FSYNC ->
+                language.selectTranslation("Kafka with fsync and TLS", "Kafka，启用 fsync 和 TLS");
+            case ComparisonResultLine.ROCKETMQ_PROXY ->
+                language.selectTranslation("RocketMQ with its proxy", "RocketMQ 及其 Proxy");
+            case ComparisonResultLine.ARGOSY_GRPC_CLIENT ->
+                language.selectTranslation("Argosy, RocketMQ gRPC client", "Argosy，RocketMQ gRPC 客户端");
+            case ComparisonResultLine.ARGOSY_REMOTING_CLIENT ->
+                language.selectTranslation("Argosy, RocketMQ remoting client", "Argosy，RocketMQ Remoting 客户端");
             case ComparisonResultLine.MACHINE -> language.selectTranslation("Disk", "磁盘");
             default -> throw new IllegalArgumentException("unknown system " + system);
         };
@@ -237,6 +312,11 @@ final class ComparisonTables {
             case ComparisonMetricNames.P50 -> "p50, ms";
             case ComparisonMetricNames.P99 -> "p99, ms";
             case ComparisonMetricNames.FAILURES -> language.selectTranslation("Failed sends", "发送失败数");
+            case ComparisonMetricNames.DUPLICATES -> language.selectTranslation("Duplicates", "重复投递数");
+            case ComparisonMetricNames.SEND_PAUSE -> language.selectTranslation("Producer pause, ms", "生产者停顿，ms");
+            case ComparisonMetricNames.DELIVERY_PAUSE -> language.selectTranslation("Consumer pause, ms", "消费者停顿，ms");
+            case ComparisonMetricNames.LATENCY_MAX ->
+                language.selectTranslation("Longest time to the listener, ms", "到达监听器的最长时间，ms");
             case ComparisonMetricNames.DRAIN_RATE -> language.selectTranslation("Messages read/s", "读取的消息数/秒");
             case ComparisonMetricNames.IO_WAIT -> language.selectTranslation("I/O wait, %", "I/O 等待，%");
             case ComparisonMetricNames.EXTERNAL_CPU -> language.selectTranslation("Other load, %", "其他负载，%");
@@ -251,6 +331,7 @@ final class ComparisonTables {
             case ComparisonMetricNames.MESSAGES_PER_SECOND,
                     ComparisonMetricNames.DRAIN_RATE,
                     ComparisonMetricNames.FAILURES,
+                    ComparisonMetricNames.DUPLICATES,
                     ComparisonMetricNames.DISK_RATE -> format("%,.0f", value);
             case ComparisonMetricNames.IO_WAIT, ComparisonMetricNames.EXTERNAL_CPU -> format("%.1f", value);
             default -> format(value < 10 ? "%.2f" : "%,.1f", value);

@@ -2,7 +2,6 @@ package io.argosy.benchmarks;
 
 import io.argosy.benchmarks.Driver.Sender;
 import java.io.Closeable;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -24,6 +24,7 @@ final class LoadWorker {
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
     private static final int CONNECT_ATTEMPTS = 10;
     private static final double POLL_SECONDS = 0.005;
+    private static final double STEADY_LOAD_SECONDS = 0.5;
     /** Kafka deletes a topic's files a second after the topic, which must not disturb the next run. */
     private static final double FILE_DELETION_SECONDS = 1.5;
 
@@ -34,6 +35,8 @@ final class LoadWorker {
 
     private record Backlog(Driver driver, String topic, long messages) {}
 
+    private record RunningLoad(LoadGenerator generator, ConsumingSender sender, LoadStatistics sends) {}
+
     /** Sleeps or consumes until a deadline while other threads send, and returns the number of messages consumed. */
     private interface Activity {
         long runUntil(long deadlineNanos) throws Exception;
@@ -41,8 +44,9 @@ final class LoadWorker {
 
     private final DriverFactory factory;
     private final ResourceUsageMeter meter;
+    private final Supplier<NodeControlScript> control;
     private final Map<Map<String, String>, Driver> drivers = new HashMap<>();
-    private final Map<Map<String, String>, Sender> senders = new HashMap<>();
+    private final Map<String, Sender> senders = new HashMap<>();
     private final Set<String> topics = new HashSet<>();
     /**
      * A suffix that makes topic names unique to this process. Without it, a process that replaces a failed one would
@@ -51,10 +55,13 @@ final class LoadWorker {
     private final String topicSuffix = "-" + ProcessHandle.current().pid();
 
     private Optional<Backlog> backlog = Optional.empty();
+    private Optional<RunningLoad> runningLoad = Optional.empty();
+    private Optional<String> killedNode = Optional.empty();
 
-    LoadWorker(DriverFactory factory, ResourceUsageMeter meter) {
+    LoadWorker(DriverFactory factory, ResourceUsageMeter meter, Supplier<NodeControlScript> control) {
         this.factory = factory;
         this.meter = meter;
+        this.control = control;
     }
 
     Map<String, Double> run(LoadWorkerRequest request) throws Exception {
@@ -70,6 +77,10 @@ final class LoadWorker {
             case FILL -> fillBacklog(workload, request.messages());
             case DRAIN -> drainBacklog();
             case DELETE_TOPIC -> deleteTopic(workload);
+            case START_LOAD -> startLoad(workload);
+            case KILL_LEADER -> killLeader(workload);
+            case FINISH_LOAD -> finishLoad();
+            case RESTART_NODE -> restartNode(request.seconds());
         };
     }
 
@@ -91,15 +102,17 @@ final class LoadWorker {
     private Map<String, Double> produce(Workload workload, LoadWorkerRequest request, Activity activity)
             throws Exception {
         LoadStatistics counters = new LoadStatistics();
-        LoadGenerator load = LoadGenerator.start(workload.profile(), List.of(sender(workload)), counters);
+        Sender sender = sender(workload);
+        LoadStatistics measured = sender instanceof ConsumingSender consuming ? consuming.deliveries() : counters;
+        LoadGenerator load = LoadGenerator.start(workload.profile(), List.of(sender), counters);
         try {
             activity.runUntil(deadlineAfter(request.leadInSeconds()));
-            counters.takeLatencies();
-            long before = counters.completedCount();
+            measured.takeLatencies();
+            long before = measured.completedCount();
             MeasurementWindow window = new MeasurementWindow();
             long drained = activity.runUntil(deadlineAfter(request.seconds()));
-            long acknowledged = counters.completedCount() - before;
-            Histogram latencies = counters.takeLatencies();
+            long acknowledged = measured.completedCount() - before;
+            Histogram latencies = measured.takeLatencies();
             Map<String, Double> figures = window.end(acknowledged);
             // Wait for the sends that are still in flight, so that their timeouts are counted here and they do not slow
             // down the next measurement.
@@ -107,6 +120,9 @@ final class LoadWorker {
             if (latencies.getTotalCount() > 0) {
                 figures.put(ComparisonMetricNames.P50, latencies.getValueAtPercentile(50) / 1e6);
                 figures.put(ComparisonMetricNames.P99, latencies.getValueAtPercentile(99) / 1e6);
+            }
+            if (sender instanceof ConsumingSender consuming) {
+                figures.put(ComparisonMetricNames.DUPLICATES, consuming.takeDuplicateCount());
             }
             if (drained > 0) {
                 figures.put(ComparisonMetricNames.DRAIN_RATE, drained / window.seconds);
@@ -118,6 +134,52 @@ final class LoadWorker {
             load.stop();
             counters.firstFailure().ifPresent(failure -> System.err.println("first failed send: " + failure));
         }
+    }
+
+    private Map<String, Double> startLoad(Workload workload) throws Exception {
+        runningLoad.ifPresent(load -> load.generator.stop());
+        ConsumingSender sender = (ConsumingSender) sender(workload);
+        LoadStatistics sends = new LoadStatistics();
+        runningLoad = Optional.of(
+                new RunningLoad(LoadGenerator.start(workload.profile(), List.of(sender), sends), sender, sends));
+        sender.awaitNewDelivery();
+        sender.takePauses();
+        DeadlineSleeper.sleepSeconds(STEADY_LOAD_SECONDS);
+        return Map.of();
+    }
+
+    private Map<String, Double> killLeader(Workload workload) throws Exception {
+        String leader = Integer.toString(driver(workload).leader(workload.topic()));
+        killedNode = Optional.of(leader);
+        control.get().run("kill", leader);
+        return Map.of();
+    }
+
+    private Map<String, Double> finishLoad() throws Exception {
+        RunningLoad load = runningLoad.orElseThrow(() -> new IllegalStateException("no load was started"));
+        try {
+            load.sender.awaitNewDelivery();
+            DeadlineSleeper.sleepSeconds(STEADY_LOAD_SECONDS);
+            // Once sends have stopped, a gap between deliveries is no longer a pause.
+            Map<String, Double> figures = new TreeMap<>(load.sender.takePauses());
+            load.generator.finish();
+            double lateMillis = load.sender.deliveries().takeLatencies().getMaxValue() / 1e6;
+            figures.merge(ComparisonMetricNames.LATENCY_MAX, lateMillis, Math::max);
+            figures.put(ComparisonMetricNames.DUPLICATES, load.sender.takeDuplicateCount());
+            figures.put(ComparisonMetricNames.FAILURES, (double) load.sends.failedCount());
+            return figures;
+        } finally {
+            load.generator.stop();
+        }
+    }
+
+    private Map<String, Double> restartNode(double catchUpSeconds) throws Exception {
+        if (killedNode.isPresent()) {
+            control.get().run("restart", killedNode.get());
+            killedNode = Optional.empty();
+            DeadlineSleeper.sleepSeconds(catchUpSeconds);
+        }
+        return Map.of();
     }
 
     private Map<String, Double> fillBacklog(Workload workload, long messages) throws Exception {
@@ -178,22 +240,17 @@ final class LoadWorker {
         }
     }
 
-    /** Closes the producers first, because they would keep requesting metadata for the deleted topic. */
+    /** Closes the topic's clients first, because they would keep requesting metadata for the deleted topic. */
     private Map<String, Double> deleteTopic(Workload workload) throws Exception {
-        closeSenders();
+        Sender sender = senders.remove(workload.topic());
+        if (sender != null) {
+            sender.close();
+        }
         if (topics.remove(workload.topic())) {
             driver(workload).deleteTopic(workload.topic());
             DeadlineSleeper.sleepSeconds(FILE_DELETION_SECONDS);
         }
         return Map.of();
-    }
-
-    private void closeSenders() throws IOException {
-        List<Sender> open = List.copyOf(senders.values());
-        senders.clear();
-        for (Sender sender : open) {
-            sender.close();
-        }
     }
 
     private Driver driver(Workload workload) throws Exception {
@@ -210,10 +267,12 @@ final class LoadWorker {
             driver(workload).createTopic(workload.topic(), workload.queues());
             topics.add(workload.topic());
         }
-        Sender sender = senders.get(workload.options());
+        Sender sender = senders.get(workload.topic());
         if (sender == null) {
-            sender = driver(workload).sender();
-            senders.put(workload.options(), sender);
+            sender = workload.hasConsumer()
+                    ? new ConsumingSender(driver(workload), workload)
+                    : driver(workload).sender();
+            senders.put(workload.topic(), sender);
         }
         return sender;
     }

@@ -23,7 +23,10 @@ final class LoadWorkerCommand extends BaseBenchmarkCommand {
     @Override
     public Integer call() throws IOException {
         ObjectMapper mapper = new ObjectMapper();
-        LoadWorker worker = new LoadWorker(benchmarkOptions::openDriver, benchmarkOptions.resourceUsageMeter());
+        LoadWorker worker = new LoadWorker(
+                benchmarkOptions::openDriver,
+                benchmarkOptions.resourceUsageMeter(),
+                benchmarkOptions::requireControlScript);
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             try {

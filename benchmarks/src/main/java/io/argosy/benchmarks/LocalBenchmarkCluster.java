@@ -59,7 +59,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         try {
             return worker(request.workload().driver()).call(request);
         } finally {
-            if (setup.suspendWhenIdle) {
+            if (setup.suspendWhenIdle && !request.leavesLoadRunning()) {
                 serverSuspendingProcess = Optional.of(command(List.of(
                                 setup.script.resolveSibling("suspend.sh").toString(), setup.pidDirectory.toString()))
                         .start());
@@ -124,9 +124,8 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         LoadWorkerProcess worker = workers.get(driver);
         if (worker == null || !worker.isAlive()) {
             warmedWorkloads.removeIf(workload -> workload.driver().equals(driver));
-            // Only argosy.sh needs to be told which client library to use; the scripts for Kafka and RocketMQ choose
-            // their own.
-            boolean isForeignClient = setup.script.endsWith("argosy.sh") && !driver.equals("argosy");
+            // Each script uses its own system's client by default.
+            boolean isForeignClient = !setup.script.endsWith(driver + ".sh");
             worker = new LoadWorkerProcess(
                     isForeignClient ? script("bench", "worker", "--driver", driver) : script("bench", "worker"));
             workers.put(driver, worker);

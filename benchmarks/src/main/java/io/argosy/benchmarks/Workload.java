@@ -54,8 +54,13 @@ record Workload(
         return new Workload(driver, options, topic, queues, true, bodyBytes, ratePerSecond, threads, inFlight);
     }
 
+    /** Returns whether a consumer receives and acknowledges the messages while they are being sent. */
+    boolean hasConsumer() {
+        return options.containsKey("consumer");
+    }
+
     LoadGenerator.LoadProfile profile() {
         SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
-        return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, false, 0);
+        return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, hasConsumer(), 0);
     }
 }

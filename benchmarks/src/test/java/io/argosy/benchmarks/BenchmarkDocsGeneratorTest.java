@@ -44,6 +44,15 @@ class BenchmarkDocsGeneratorTest {
         addRounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
         addRounds("a", "1", ComparisonResultLine.SYSTEM_ARGOSY_BASELINE, 777);
         lines.add(new ComparisonResultLine(
+                Kind.ROUND,
+                "a",
+                "1",
+                ComparisonWorkload.DRAIN,
+                "argosy",
+                1,
+                Map.of(ComparisonMetricNames.MESSAGES_PER_SECOND, 5.0),
+                Map.of()));
+        lines.add(new ComparisonResultLine(
                 Kind.FAILURE, "a", "1", WORKLOAD, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
 
         BenchmarkDocsGenerator.publish(root, new ComparisonResults(lines).forPublication());

@@ -50,7 +50,41 @@ class BrokerComparisonRunnerTest {
                 .filteredOn(line -> line.kind() == Kind.ROUND && line.system().equals(SYSTEM_ARGOSY_BASELINE))
                 .extracting(ComparisonResultLine::row)
                 .containsOnly(
-                        ComparisonWorkload.LATENCY, ComparisonWorkload.DRAIN, ComparisonWorkload.LATENCY_DURING_DRAIN);
+                        ComparisonWorkload.THROUGHPUT_1K,
+                        ComparisonWorkload.THROUGHPUT_100,
+                        ComparisonWorkload.MANY_QUEUES,
+                        ComparisonWorkload.CONSUME,
+                        ComparisonWorkload.CONSUME_GRPC,
+                        ComparisonWorkload.CONSUME_REMOTING,
+                        ComparisonWorkload.END_TO_END,
+                        ComparisonWorkload.LATENCY,
+                        ComparisonWorkload.DRAIN,
+                        ComparisonWorkload.LATENCY_DURING_DRAIN);
+    }
+
+    @Test
+    void readmeShowsTenRowsOfAFullRun() throws Exception {
+        ComparisonTables tables = new ComparisonTables(run(Part.values()), DocumentationLanguage.ENGLISH);
+
+        assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
+                .hasSize(10);
+        assertThat(tables.allTables()).contains("| RabbitMQ | 5 |", "| Argosy, RocketMQ remoting client | 5 |");
+    }
+
+    @Test
+    void allThreeClientsRunDuringEachLeaderKill() throws Exception {
+        run(Part.FIFO_PAUSE);
+
+        assertThat(String.join(" ", recordedSteps))
+                .contains(("START_LOAD ".repeat(3) + "KILL_LEADER " + "FINISH_LOAD ".repeat(3) + "RESTART_NODE ")
+                        .repeat(5));
+    }
+
+    @Test
+    void runningClustersStopBeforeTheDelayStarts() throws Exception {
+        run(Part.DELAY, Part.CONSUME);
+
+        assertThat(recordedSteps).containsSequence("stop", "delay").containsSubsequence("delay", "PRODUCE", "no delay");
     }
 
     @Test
@@ -160,7 +194,7 @@ class BrokerComparisonRunnerTest {
         return CommandLine.populateCommand(new CommandWorkloadRunner(), options.split(" ", -1))
                 .run(
                         workload -> workload.configuration().systemName().equals(KAFKA) ? kafka : new FakeSystem(),
-                        new BrokerComparisonRunner.Settings(rounds, 1),
+                        new BrokerComparisonRunner.Settings(rounds, 1, 1),
                         directory,
                         "a");
     }
@@ -175,9 +209,19 @@ class BrokerComparisonRunnerTest {
                                 KAFKA,
                                 kafka,
                                 ROCKETMQ,
-                                rocketmq),
+                                rocketmq,
+                                ComparisonResultLine.KAFKA_FSYNC,
+                                new FakeSystem(),
+                                ComparisonResultLine.ROCKETMQ_PROXY,
+                                new FakeSystem(),
+                                ComparisonResultLine.RABBITMQ,
+                                new FakeSystem()),
                         () -> 500.0,
-                        new BrokerComparisonRunner.Settings(5, 1),
+                        () -> {
+                            recordedSteps.add("delay");
+                            return () -> recordedSteps.add("no delay");
+                        },
+                        new BrokerComparisonRunner.Settings(5, 1, 1),
                         (kind, row, system, round, figures, details) -> lines.add(
                                 new ComparisonResultLine(kind, "a", "1", row, system, round, figures, details)))
                 .run(List.of(parts));
@@ -208,6 +252,7 @@ class BrokerComparisonRunnerTest {
         @Override
         public Map<String, Double> run(LoadWorkerRequest request) throws IOException {
             requests++;
+            recordedSteps.add(request.action().name());
             if (failing) {
                 throw new IOException("the cluster did not start");
             }

@@ -37,6 +37,7 @@ class ScriptOptionsTest {
             verify.sh --lint --long       | --lint and --long cannot be combined
             bench.sh --runs               | --runs needs a number from 1 to 1000000
             bench-compare.sh --parts x    | there is no part 'x'
+            bench-compare.sh --systems x  | there is no system 'x'
             bench.sh --configurations x   | there is no configuration 'x'
             bench.sh --contestants x      | there is no configuration 'x'
             bench-compare.sh --seconds 9  | --against, --configurations, --warm-up, --seconds and --minutes need an unpublished part
@@ -44,6 +45,12 @@ class ScriptOptionsTest {
     void invalidOptionExitsWithTwoAndAOneLineError(String call, String line) throws Exception {
         assertThat(runBash(2, "-c", "../scripts/" + call))
                 .isEqualTo(line + "; see scripts/" + call.split(" ", 2)[0] + " --help\n");
+    }
+
+    @Test
+    void benchmarkReportWithoutResultsExitsWithOne(@TempDir Path directory) throws Exception {
+        assertThat(runBash(1, "../scripts/bench.sh", "--report", "--dir", directory.toString()))
+                .startsWith("there are no results in");
     }
 
     @Test

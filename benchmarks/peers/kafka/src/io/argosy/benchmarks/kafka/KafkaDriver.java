@@ -13,14 +13,20 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -29,7 +35,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * The benchmark driver for Apache Kafka, using Kafka's client with {@code acks=all} and idempotence. Options:
  * {@code lingerMillis} (5), {@code batchBytes} (128 KiB), {@code bufferBytes} (64 MiB), {@code requestBytes} (1 MiB),
  * {@code pollRecords} (500), {@code receiveBufferBytes} (64 KiB; -1 lets the kernel size the consumer's socket buffer),
- * {@code assign} (false; true assigns all partitions to the consumer, which then does not wait for a group rebalance).
+ * {@code assign} (false; true assigns all partitions to the consumer, which then does not wait for a group rebalance),
+ * {@code sendBufferBytes} (128 KiB), {@code consumer} (push selects the share consumer, which acknowledges the messages
+ * of each poll with the next one).
  */
 public final class KafkaDriver implements Driver {
 
@@ -124,6 +132,7 @@ public final class KafkaDriver implements Driver {
         properties.put("batch.size", setup.option("batchBytes", 131_072));
         properties.put("buffer.memory", setup.option("bufferBytes", "67108864"));
         properties.put("max.request.size", setup.option("requestBytes", 1_048_576));
+        properties.put("send.buffer.bytes", setup.option("sendBufferBytes", 131_072));
         properties.put("max.block.ms", "120000");
         properties.put("compression.type", "none");
         KafkaProducer<byte[], byte[]> producer =
@@ -155,30 +164,48 @@ public final class KafkaDriver implements Driver {
     }
 
     @Override
-    public Closeable consumer(String topic, boolean fromStart, Consumer<ByteBuffer> receiver) {
+    public Closeable consumer(String topic, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
+        String group = "bench-" + UUID.randomUUID();
+        String start = fromStart ? "earliest" : "latest";
         Properties properties = new Properties();
         properties.put("bootstrap.servers", setup.endpoints());
-        properties.put("group.id", "bench-" + UUID.randomUUID());
-        properties.put("auto.offset.reset", fromStart ? "earliest" : "latest");
+        properties.put("group.id", group);
         properties.put("max.poll.records", setup.option("pollRecords", 500));
         properties.put("receive.buffer.bytes", setup.option("receiveBufferBytes", 65_536));
+        if (setup.option("consumer", "").equals("push")) {
+            var reset = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", start), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(reset)))
+                    .all()
+                    .get();
+            var shared = new KafkaShareConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            shared.subscribe(List.of(topic));
+            return startPolling(shared::poll, shared::close, receiver);
+        }
+        properties.put("auto.offset.reset", start);
+        var consumer = new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        if (Boolean.parseBoolean(setup.option("assign", "false"))) {
+            consumer.assign(consumer.partitionsFor(topic).stream()
+                    .map(each -> new TopicPartition(topic, each.partition()))
+                    .toList());
+        } else {
+            consumer.subscribe(List.of(topic));
+        }
+        return startPolling(consumer::poll, consumer::close, receiver);
+    }
+
+    private static Closeable startPolling(
+            Function<Duration, ConsumerRecords<byte[], byte[]>> poll, Runnable close, Consumer<ByteBuffer> receiver) {
         AtomicBoolean over = new AtomicBoolean();
         Thread thread = new Thread(
                 () -> {
-                    try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-                            properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-                        if (Boolean.parseBoolean(setup.option("assign", "false"))) {
-                            consumer.assign(consumer.partitionsFor(topic).stream()
-                                    .map(each -> new TopicPartition(topic, each.partition()))
-                                    .toList());
-                        } else {
-                            consumer.subscribe(List.of(topic));
-                        }
+                    try {
                         while (!over.get()) {
-                            for (ConsumerRecord<byte[], byte[]> message : consumer.poll(Duration.ofMillis(200))) {
+                            for (ConsumerRecord<byte[], byte[]> message : poll.apply(Duration.ofMillis(200))) {
                                 receiver.accept(ByteBuffer.wrap(message.value()));
                             }
                         }
+                    } finally {
+                        close.run();
                     }
                 },
                 "bench-consumer");

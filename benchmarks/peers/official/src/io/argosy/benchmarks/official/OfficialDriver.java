@@ -43,6 +43,7 @@ import org.apache.rocketmq.client.apis.producer.TransactionResolution;
  *   <li>{@code clientPorts}: the nodes' client ports in node order, or empty if all nodes share one endpoint.
  *   <li>{@code kind}: normal, fifo or transaction. A transaction is counted when it commits. The client has no
  *       asynchronous transactions, so the driver sends them from many threads.
+ *   <li>{@code messageGroups}: the number of message groups of FIFO messages (1,000).
  * </ul>
  */
 public final class OfficialDriver implements Driver {
@@ -53,7 +54,6 @@ public final class OfficialDriver implements Driver {
     private static final String ESTABLISHED = "01";
 
     private static final int TRANSACTION_THREADS = 256;
-    private static final int GROUPS = 1000;
 
     private enum Kind {
         NORMAL,
@@ -206,7 +206,7 @@ public final class OfficialDriver implements Driver {
     }
 
     private Sender sender(Producer producer) {
-        return kind == Kind.TRANSACTION ? new TransactionSender(producer) : new ProducerSender(producer, kind);
+        return kind == Kind.TRANSACTION ? new TransactionSender(producer) : new ProducerSender(producer);
     }
 
     private static final class TransactionSender implements Sender {
@@ -258,21 +258,20 @@ public final class OfficialDriver implements Driver {
         }
     }
 
-    private static final class ProducerSender implements Sender {
+    private final class ProducerSender implements Sender {
         private final Producer producer;
-        private final Kind kind;
+        private final int groups = setup.option("messageGroups", 1000);
         private final InFlightSendCounter underWay = new InFlightSendCounter();
         private final AtomicInteger sent = new AtomicInteger();
 
-        ProducerSender(Producer producer, Kind kind) {
+        ProducerSender(Producer producer) {
             this.producer = producer;
-            this.kind = kind;
         }
 
         private Message message(String topic, byte[] body) {
             MessageBuilder message = PROVIDER.newMessageBuilder().setTopic(topic).setBody(body);
             if (kind == Kind.FIFO) {
-                message.setMessageGroup("group-" + Math.floorMod(sent.getAndIncrement(), GROUPS));
+                message.setMessageGroup("group-" + Math.floorMod(sent.getAndIncrement(), groups));
             }
             return message.build();
         }

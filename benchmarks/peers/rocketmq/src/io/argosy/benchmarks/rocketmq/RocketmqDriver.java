@@ -16,7 +16,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendCallback;
 import org.apache.rocketmq.client.producer.SendResult;
@@ -31,7 +33,8 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
 /**
  * The benchmark driver for the RocketMQ remoting client. Options: {@code mode} (async, batch or autobatch),
- * {@code batchMessages} (64, for batch mode) and {@code brokerPorts} (in node order).
+ * {@code batchMessages} (64, for batch mode), {@code kind} (fifo consumes each queue in order) and
+ * {@code brokerPorts} (in node order).
  */
 public final class RocketmqDriver implements Driver {
 
@@ -266,10 +269,17 @@ public final class RocketmqDriver implements Driver {
         consumer.setPullBatchSize(32);
         consumer.setConsumeMessageBatchMaxSize(32);
         consumer.subscribe(topic, "*");
-        consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
-            messages.forEach(message -> receiver.accept(ByteBuffer.wrap(message.getBody())));
-            return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
-        });
+        if (setup.option("kind", "").equals("fifo")) {
+            consumer.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
+                messages.forEach(message -> receiver.accept(ByteBuffer.wrap(message.getBody())));
+                return ConsumeOrderlyStatus.SUCCESS;
+            });
+        } else {
+            consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
+                messages.forEach(message -> receiver.accept(ByteBuffer.wrap(message.getBody())));
+                return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+            });
+        }
         consumer.start();
         return consumer::shutdown;
     }
