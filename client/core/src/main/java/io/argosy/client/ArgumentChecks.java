@@ -1,6 +1,7 @@
 package io.argosy.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
@@ -77,8 +78,12 @@ final class ArgumentChecks {
     /** Also rejects unpaired surrogates, because different identifiers would be equal once they are encoded. */
     static String requireIdentifier(String value, String name) {
         byte[] bytes = value.getBytes(UTF_8);
-        if (value.isBlank() || bytes.length > 255 || MessageAttributeRules.hasControlCharacter(value) || !new String(bytes, UTF_8).equals(value)) {
-            throw new IllegalArgumentException(name + " must be 1 to 255 bytes of UTF-8, not blank and without control characters");
+        if (value.isBlank()
+                || bytes.length > 255
+                || MessageAttributeRules.hasControlCharacter(value)
+                || !new String(bytes, UTF_8).equals(value)) {
+            throw new IllegalArgumentException(
+                    name + " must be 1 to 255 bytes of UTF-8, not blank and without control characters");
         }
         return value;
     }

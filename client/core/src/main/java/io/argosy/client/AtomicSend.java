@@ -101,7 +101,8 @@ public final class AtomicSend {
             throw new IllegalArgumentException("a delayed message cannot be part of an atomic send");
         }
         if (message.id().isPresent()) {
-            throw new IllegalArgumentException("a message whose ID the application chose cannot be part of an atomic send");
+            throw new IllegalArgumentException(
+                    "a message whose ID the application chose cannot be part of an atomic send");
         }
         messages.add(message.withTraceContext());
         return this;

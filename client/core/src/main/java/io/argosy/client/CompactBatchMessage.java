@@ -1,6 +1,5 @@
 package io.argosy.client;
 
-import java.util.OptionalInt;
 import com.google.protobuf.CodedInputStream;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
@@ -13,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A received message that is part of a compact batch, which is Argosy's binary batch format. The message stores only

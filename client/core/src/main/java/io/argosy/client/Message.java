@@ -172,7 +172,8 @@ public final class Message {
 
     /** Returns the time to live, if a valid one was set. */
     public Optional<Duration> ttl() {
-        long millis = MessageAttributeRules.parseTtlMillis(properties.getOrDefault(MessageAttributeRules.TTL_PROPERTY, ""));
+        long millis =
+                MessageAttributeRules.parseTtlMillis(properties.getOrDefault(MessageAttributeRules.TTL_PROPERTY, ""));
         return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
     }
 
@@ -298,7 +299,8 @@ public final class Message {
          * consumers never receive an expired message. The time is sent as the user property {@code ARGOSY_TTL_MS}.
          */
         public Builder ttl(Duration time) {
-            if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofMillis(MessageAttributeRules.TTL_MILLIS_MAX)) > 0) {
+            if (time.compareTo(Duration.ofMillis(1)) < 0
+                    || time.compareTo(Duration.ofMillis(MessageAttributeRules.TTL_MILLIS_MAX)) > 0) {
                 throw new IllegalArgumentException("the time to live must be from 1 ms to 366 days, not " + time);
             }
             return property(MessageAttributeRules.TTL_PROPERTY, Long.toString(time.toMillis()));
@@ -325,8 +327,14 @@ public final class Message {
          * @throws IllegalArgumentException if the message has a priority and a setting that excludes one
          */
         public Message build() {
-            if (priority.isPresent() && (deliverAt != null || deliverAfter != null || messageGroup != null || partitionKey != null || queueId.isPresent())) {
-                throw new IllegalArgumentException("a message with a priority cannot have a delay, a message group, a queue index or a partition key");
+            if (priority.isPresent()
+                    && (deliverAt != null
+                            || deliverAfter != null
+                            || messageGroup != null
+                            || partitionKey != null
+                            || queueId.isPresent())) {
+                throw new IllegalArgumentException(
+                        "a message with a priority cannot have a delay, a message group, a queue index or a partition key");
             }
             return new Message(this);
         }

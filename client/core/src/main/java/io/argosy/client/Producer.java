@@ -291,10 +291,14 @@ public final class Producer implements AutoCloseable {
             throw new ArgosyException.Closed("the producer is closed");
         }
         if (message.id().isPresent() && options.name().isEmpty()) {
-            throw new ArgosyException.Refused("a message with an ID needs a named producer; call Producer.Builder.name", Code.ILLEGAL_MESSAGE_ID_VALUE);
+            throw new ArgosyException.Refused(
+                    "a message with an ID needs a named producer; call Producer.Builder.name",
+                    Code.ILLEGAL_MESSAGE_ID_VALUE);
         }
         if (half && (message.id().isPresent() || message.priority().isPresent())) {
-            throw new ArgosyException.Refused("a transactional message cannot have a priority, or an ID that the application chose", Code.UNSUPPORTED_VALUE);
+            throw new ArgosyException.Refused(
+                    "a transactional message cannot have a priority, or an ID that the application chose",
+                    Code.UNSUPPORTED_VALUE);
         }
         int bodyBytes = message.body().remaining();
         checkBodySize(bodyBytes);
@@ -614,7 +618,8 @@ public final class Producer implements AutoCloseable {
                             deliveryTimeout,
                             requestsInFlightMax,
                             bytesInFlightMax,
-                            compression.codec(), name),
+                            compression.codec(),
+                            name),
                     checker,
                     transactionTopics);
         }

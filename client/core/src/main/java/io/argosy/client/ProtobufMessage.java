@@ -1,6 +1,5 @@
 package io.argosy.client;
 
-import java.util.OptionalInt;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.MessageBodyDecoder;
@@ -8,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** A received message whose content is a protobuf {@link Message}. */
 abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredMessage, LazyPulledMessage {

@@ -172,7 +172,8 @@ final class DeadGroupTest extends SimulationFixture {
 
     @Test
     void chosenIdAlwaysGoesToTheSameBrokerGroup() {
-        producer = client.producer().name("relay").buffer(1 << 20, Duration.ZERO).build();
+        producer =
+                client.producer().name("relay").buffer(1 << 20, Duration.ZERO).build();
         var first = startSends(number -> normalMessage(number).id("id" + number));
         assertWithin(Duration.ofSeconds(5), () -> areAllDone(first));
         // The simulated brokers ignore the name, as older brokers do.
@@ -180,14 +181,17 @@ final class DeadGroupTest extends SimulationFixture {
 
         failingHost().kill();
         var second = startSends(number -> normalMessage(number).id("id" + number));
-        assertThat(time.awaitWithin(Duration.ofSeconds(15), () -> areAllDone(second))).isFalse();
+        assertThat(time.awaitWithin(Duration.ofSeconds(15), () -> areAllDone(second)))
+                .isFalse();
         failingHost().start();
         assertWithin(Duration.ofSeconds(10), () -> areAllDone(second));
         assertThat(individualIds(firstGroup)).isNotEmpty().doesNotContainAnyElementsOf(individualIds(secondGroup));
     }
 
     private static List<String> individualIds(SimulatedGroup group) {
-        return group.sendLog().storedMessages().stream().map(message -> message.getSystemProperties().getMessageId()).toList();
+        return group.sendLog().storedMessages().stream()
+                .map(message -> message.getSystemProperties().getMessageId())
+                .toList();
     }
 
     @Test

@@ -1,9 +1,10 @@
 package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 
 /** Invalid priorities, times to live and IDs are rejected before anything is sent. */
 final class MessageOptionsTest extends SimulationFixture {
@@ -15,7 +16,8 @@ final class MessageOptionsTest extends SimulationFixture {
     @Test
     void builderRejectsInvalidValues() {
         assertThatThrownBy(() -> builder().priority(-1)).hasMessageContaining("priority");
-        assertThatThrownBy(() -> builder().priority(1).partitionKey("k").build()).hasMessageContaining("partition key");
+        assertThatThrownBy(() -> builder().priority(1).partitionKey("k").build())
+                .hasMessageContaining("partition key");
         for (Duration ttl : List.of(Duration.ZERO, Duration.ofNanos(1), Duration.ofSeconds(Long.MAX_VALUE))) {
             assertThatThrownBy(() -> builder().ttl(ttl)).hasMessageContaining("1 ms to 366 days");
         }

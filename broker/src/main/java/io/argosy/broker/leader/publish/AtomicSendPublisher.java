@@ -105,7 +105,8 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 if (!scan.scan(request.messages().get(i))) {
                     return error(ErrorCode.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
                 }
-                var message = new IncomingMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false, features);
+                var message = new IncomingMessage(
+                        scan, i, Namespaces.join(context.namespace(), scan.topic()), false, features);
                 Optional<BrokerError> broken = message.error.or(() -> message.condition.flatMap(condition -> error(
                         ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
                 if (broken.isPresent()) {
@@ -147,7 +148,8 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 return;
             }
             String name = names.next();
-            boolean hasPriorities = messages.stream().anyMatch(message -> message.hasPriority() && message.topicName.equals(name));
+            boolean hasPriorities =
+                    messages.stream().anyMatch(message -> message.hasPriority() && message.topicName.equals(name));
             resolver.resolve(context, name, hasPriorities ? TopicType.PRIORITY : TopicType.NORMAL, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     topics.put(name, topic.result());

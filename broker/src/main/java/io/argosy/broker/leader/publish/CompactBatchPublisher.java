@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.message.SystemPropertyReader;
 import static io.argosy.broker.leader.publish.MessageValidator.error;
 import static io.argosy.server.listener.ClientListenerFactory.BODY_BYTES_MAX;
 import static io.argosy.server.listener.ClientListenerFactory.REQUEST_BYTES_MAX;
@@ -21,6 +20,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.queue.MultiQueuePublishOutcome;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
@@ -82,7 +82,8 @@ public record CompactBatchPublisher(
             return;
         }
         CompactBatch batch = CompactBatch.of(payload);
-        TopicType type = MessageValidator.topicTypeFor(batch.hasMessageGroups(), SystemPropertyReader.hasPriorities(batch));
+        TopicType type =
+                MessageValidator.topicTypeFor(batch.hasMessageGroups(), SystemPropertyReader.hasPriorities(batch));
         topics.resolve(caller, topic, type, found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
                 // Reject a batch without the message groups or priorities that its topic needs. Whether they map to the
@@ -105,7 +106,9 @@ public record CompactBatchPublisher(
         return new RequestWriter(
                 caller,
                 topic,
-                shares ? topics.writableTopic(caller, topic).filter(found -> found.type() == TopicType.NORMAL) : Optional.empty());
+                shares
+                        ? topics.writableTopic(caller, topic).filter(found -> found.type() == TopicType.NORMAL)
+                        : Optional.empty());
     }
 
     /**
@@ -200,7 +203,8 @@ public record CompactBatchPublisher(
      * @param authorization the permission check. It runs before any work that can cost much more than reading the
      *     payload, such as decompression.
      */
-    private Optional<BrokerError> validate(ByteBuffer payload, String topic, Supplier<Optional<BrokerError>> authorization) {
+    private Optional<BrokerError> validate(
+            ByteBuffer payload, String topic, Supplier<Optional<BrokerError>> authorization) {
         CompactBatch.CheckResult checked = CompactBatch.check(payload);
         if (checked instanceof CompactBatch.CheckResult.Invalid invalid) {
             return error(ErrorCode.MESSAGE_CORRUPTED, invalid.problem());
@@ -258,7 +262,7 @@ public record CompactBatchPublisher(
     }
 
     private Optional<BrokerError> checkAttributes(CompactBatch batch, String topic) {
- int priorities = 0;
+        int priorities = 0;
         ProtoMessageValidator scan = new ProtoMessageValidator();
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
@@ -291,7 +295,9 @@ public record CompactBatchPublisher(
             }
             priorities += scan.hasPriority() ? 1 : 0;
         }
-        return priorities == 0 || priorities == batch.count() ? Optional.empty() : error(ErrorCode.MESSAGE_CORRUPTED, "only some messages of the batch have a priority");
+        return priorities == 0 || priorities == batch.count()
+                ? Optional.empty()
+                : error(ErrorCode.MESSAGE_CORRUPTED, "only some messages of the batch have a priority");
     }
 
     private Optional<BrokerError> checkDelay(CompactBatch batch, TopicView topic) {

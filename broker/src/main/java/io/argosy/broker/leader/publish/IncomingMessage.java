@@ -1,12 +1,12 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.command.TopicType;
 import static io.argosy.broker.state.message.ProtoMessageValidator.TYPE_TRANSACTION;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import java.nio.ByteBuffer;
@@ -56,7 +56,8 @@ final class IncomingMessage {
      *
      * @param remoting whether the producer uses RocketMQ's remoting protocol, which has different validation rules
      */
-    IncomingMessage(ProtoMessageValidator scan, int indexInRequest, String topicName, boolean remoting, FeatureLevel features) {
+    IncomingMessage(
+            ProtoMessageValidator scan, int indexInRequest, String topicName, boolean remoting, FeatureLevel features) {
         this.indexInRequest = indexInRequest;
         this.topicName = topicName;
         bytes = scan.bytes();
@@ -70,7 +71,8 @@ final class IncomingMessage {
         topicType = MessageValidator.topicTypeFor(messageGroupHash != 0, scan.hasPriority());
         queueId = scan.queueId();
         condition = releaseCondition(scan);
-        error = MessageValidator.validate(scan, remoting).or(() -> MessageValidator.checkFeatures(scan, topicName, features));
+        error = MessageValidator.validate(scan, remoting)
+                .or(() -> MessageValidator.checkFeatures(scan, topicName, features));
     }
 
     private static Optional<PendingReleaseCondition> releaseCondition(ProtoMessageValidator scan) {

@@ -1,9 +1,5 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
-import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.feature.Feature;
 import static io.argosy.broker.leader.publish.MessageValidator.error;
 
 import io.argosy.broker.api.BrokerError;
@@ -22,9 +18,13 @@ import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
@@ -152,10 +152,13 @@ public final class MessagePublisher implements Publisher {
                 return Optional.empty();
             }
             // The ID of a transaction that was rolled back would suppress the application's next attempt.
-            if (messages.stream().anyMatch(message -> message.condition.orElse(null) instanceof PendingReleaseCondition.Commit)) {
-                return error(ErrorCode.UNSUPPORTED, "a transactional message cannot have an ID that the application chose");
+            if (messages.stream()
+                    .anyMatch(message -> message.condition.orElse(null) instanceof PendingReleaseCondition.Commit)) {
+                return error(
+                        ErrorCode.UNSUPPORTED, "a transactional message cannot have an ID that the application chose");
             }
-            return features.disabledReason(Feature.CHOSEN_MESSAGE_IDS).flatMap(text -> error(ErrorCode.UNSUPPORTED, text));
+            return features.disabledReason(Feature.CHOSEN_MESSAGE_IDS)
+                    .flatMap(text -> error(ErrorCode.UNSUPPORTED, text));
         }
 
         private Optional<BrokerError> corruptionError(String reason) {
@@ -198,7 +201,8 @@ public final class MessagePublisher implements Publisher {
         private void publishTo(TopicView topic) {
             long now = clock.millis();
             fifoQueueCount = topic.isFifo() && delayedMessageAdmission.supportsFifoBatches()
-                    ? topic.effectiveFifoQueueCount() : topic.isPriority() ? topic.queueCount() : 0;
+                    ? topic.effectiveFifoQueueCount()
+                    : topic.isPriority() ? topic.queueCount() : 0;
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
                     message.condition =
@@ -220,7 +224,10 @@ public final class MessagePublisher implements Publisher {
             chooseQueues(topic);
             List<QueueBatch> parts = splitIntoBatches();
             outstandingCount.set(parts.size());
-            Producer producer = new Producer(request.producerName().isEmpty() ? ClientHash.of(client()) : ClientHash.ofNamedProducer(context.identity().user(), request.producerName()),
+            Producer producer = new Producer(
+                    request.producerName().isEmpty()
+                            ? ClientHash.of(client())
+                            : ClientHash.ofNamedProducer(context.identity().user(), request.producerName()),
                     delayedMessageAdmission.supportsUserNames()
                             ? context.identity().user()
                             : "");
@@ -237,7 +244,9 @@ public final class MessagePublisher implements Publisher {
                     return message.error;
                 }
                 if (topic.queueOfPriority(message.priority) != level) {
-                    return error(ErrorCode.BAD_REQUEST, "the messages of a batch must have one priority level; send a batch for each priority");
+                    return error(
+                            ErrorCode.BAD_REQUEST,
+                            "the messages of a batch must have one priority level; send a batch for each priority");
                 }
             }
             return Optional.empty();
@@ -245,7 +254,10 @@ public final class MessagePublisher implements Publisher {
 
         /** A remoting producer's message is rejected, not redirected, because ordering may rely on the chosen queue. */
         private Optional<BrokerError> checkQueueExists(IncomingMessage message, TopicView topic) {
-            return senderId == 0 || message.topicType != TopicType.NORMAL || message.queueId <= 0 || topic.hasQueue(message.queueId)
+            return senderId == 0
+                            || message.topicType != TopicType.NORMAL
+                            || message.queueId <= 0
+                            || topic.hasQueue(message.queueId)
                     ? Optional.empty()
                     : error(
                             ErrorCode.NOT_FOUND,
@@ -355,7 +367,11 @@ public final class MessagePublisher implements Publisher {
                 return;
             }
             if (outcome instanceof PublishOutcome.TooManyIds) {
-                reject(part.messages, BrokerError.retryLater("topic " + topicName + " has too many message IDs in its deduplication window; send more slowly, or shorten the window" + RETRY_HINT));
+                reject(
+                        part.messages,
+                        BrokerError.retryLater("topic " + topicName
+                                + " has too many message IDs in its deduplication window; send more slowly, or shorten the window"
+                                + RETRY_HINT));
                 return;
             }
             for (int i = 0; i < part.messages.size(); i++) {
@@ -378,7 +394,8 @@ public final class MessagePublisher implements Publisher {
         private void setResultOfChosenId(IncomingMessage message, TopicView topic, MessageLocation original) {
             if (original.isPending()) {
                 message.offset = -1;
-                message.condition.ifPresent(condition -> setResultOfPendingMessage(message, condition, topic, original.offset()));
+                message.condition.ifPresent(
+                        condition -> setResultOfPendingMessage(message, condition, topic, original.offset()));
             } else {
                 message.queueId = original.queueId();
                 message.offset = original.offset();

@@ -1,14 +1,14 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.message.TtlPropertyReader;
-import io.argosy.broker.state.queue.MessageTtls;
-import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.UnsupportedFeatures;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.message.TtlPropertyReader;
+import io.argosy.broker.state.queue.MessageTtls;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.RemotingAttributeRules;
@@ -41,7 +41,10 @@ final class MessageValidator {
         return checkBody(message)
                 .or(() -> checkMessageId(message))
                 .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
-                .or(() -> checkPriority(message, message.hasDeliveryTimestamp() || message.messageType() == ProtoMessageValidator.TYPE_TRANSACTION))
+                .or(() -> checkPriority(
+                        message,
+                        message.hasDeliveryTimestamp()
+                                || message.messageType() == ProtoMessageValidator.TYPE_TRANSACTION))
                 .or(() -> checkMessageType(message));
     }
 
@@ -51,7 +54,9 @@ final class MessageValidator {
             return error(ErrorCode.BAD_REQUEST, "the priority must be 0 or higher, not " + message.priority());
         }
         return message.hasPriority() && (pending || message.messageGroupHash() != 0)
-                ? error(ErrorCode.UNSUPPORTED, "a message with a priority cannot have a delay, a message group or a transaction")
+                ? error(
+                        ErrorCode.UNSUPPORTED,
+                        "a message with a priority cannot have a delay, a message group or a transaction")
                 : Optional.empty();
     }
 
@@ -61,7 +66,8 @@ final class MessageValidator {
         if (message.hasPriority() && !features.isOn(Feature.PRIORITY_TOPICS)) {
             reason = features.disabledReason(Feature.PRIORITY_TOPICS);
         } else if (!features.isOn(Feature.MESSAGE_EXPIRY)
-                && TtlPropertyReader.ttlMillisOf(message.bytes(), message.messagePosition(), message.messageLength()) != 0
+                && TtlPropertyReader.ttlMillisOf(message.bytes(), message.messagePosition(), message.messageLength())
+                        != 0
                 && MessageTtls.appliesTo(topic)) {
             reason = features.disabledReason(Feature.MESSAGE_EXPIRY);
         }
@@ -180,7 +186,7 @@ final class MessageValidator {
     }
 
     private static Optional<BrokerError> checkMessageType(ProtoMessageValidator message) {
-        
+
         if (!message.liteTopic().orElse("").isEmpty()) {
             return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.LITE_TOPICS);
         }
@@ -208,13 +214,17 @@ final class MessageValidator {
             return Optional.empty();
         }
         if (topic.isPriority() || needed == TopicType.PRIORITY) {
-            return error(ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+            return error(
+                    ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                     "topic " + topic.name() + " is of type " + topic.type() + " and accepts only messages "
-                    + (topic.isPriority() ? "with a priority" : "without a priority; create a topic with 'argosy topic create --type priority'"));
+                            + (topic.isPriority()
+                                    ? "with a priority"
+                                    : "without a priority; create a topic with 'argosy topic create --type priority'"));
         }
         return error(
                 ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
-                needed == TopicType.FIFO ? "topic " + topic.name()
+                needed == TopicType.FIFO
+                        ? "topic " + topic.name()
                                 + " accepts only messages without a message group; for ordered messages, run 'argosy topic"
                                 + " alter --type fifo " + ShellQuoting.quoteLastArgument(topic.name()) + "'"
                         : "topic " + topic.name() + " is of type FIFO and accepts only messages with a message group");

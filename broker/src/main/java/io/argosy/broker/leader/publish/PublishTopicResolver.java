@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
@@ -18,6 +17,7 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.access.AccessPermission.Resource;

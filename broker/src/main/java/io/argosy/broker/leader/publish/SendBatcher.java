@@ -194,8 +194,8 @@ final class SendBatcher {
                 count += part.messages.size();
                 bytes += part.messageBytes;
             }
-            PublishBatch.Builder batch = new PublishBatch.Builder(
-                    key.topicId, key.queueId, nowMillis, producer.hash, count, bytes);
+            PublishBatch.Builder batch =
+                    new PublishBatch.Builder(key.topicId, key.queueId, nowMillis, producer.hash, count, bytes);
             List<PendingReleaseCondition> untils = new ArrayList<>(0);
             for (RequestPart part : parts) {
                 for (IncomingMessage message : part.messages) {

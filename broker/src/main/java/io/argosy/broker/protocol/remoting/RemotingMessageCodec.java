@@ -112,10 +112,12 @@ final class RemotingMessageCodec {
         Map<String, String> properties = sent.properties;
         throwIfViolated(RemotingAttributeRules.checkSize(sent.topic, RemotingProperties.encodedBytes(properties)));
         if (hasEffectiveProperty(sent, "__LITE_TOPIC")) {
-            throw RemotingResponseCode.invalidRequestError("the message has the property __LITE_TOPIC, but " + UnsupportedFeatures.LITE_TOPICS);
+            throw RemotingResponseCode.invalidRequestError(
+                    "the message has the property __LITE_TOPIC, but " + UnsupportedFeatures.LITE_TOPICS);
         }
         if (hasEffectiveProperty(sent, TTL_PROPERTY)) {
-            throwIfViolated(MessageAttributeRules.checkProperty(TTL_PROPERTY, properties.getOrDefault(TTL_PROPERTY, "")));
+            throwIfViolated(
+                    MessageAttributeRules.checkProperty(TTL_PROPERTY, properties.getOrDefault(TTL_PROPERTY, "")));
         }
         SystemProperties.Builder system = SystemProperties.newBuilder()
                 .setMessageId(properties.getOrDefault(RemotingProperties.UNIQUE_MESSAGE_ID, sent.id))
@@ -179,7 +181,8 @@ final class RemotingMessageCodec {
         for (Map.Entry<String, String> property : properties.entrySet()) {
             String name = property.getKey();
             String value = property.getValue();
-            if (DROPPED_PROPERTIES.contains(name) || (system.hasPriority() && name.equals(PRIORITY_PROPERTY))
+            if (DROPPED_PROPERTIES.contains(name)
+                    || (system.hasPriority() && name.equals(PRIORITY_PROPERTY))
                     || (name.equals(RemotingProperties.WAIT_FOR_STORE) && value.equals("true"))) {
                 continue;
             }
@@ -203,10 +206,12 @@ final class RemotingMessageCodec {
 
     private static void setPriority(SystemProperties.Builder system, long priority) {
         if (priority < 0 || priority > Integer.MAX_VALUE) {
-            throw RemotingResponseCode.invalidRequestError("the property " + PRIORITY_PROPERTY + " must be from 0 to " + Integer.MAX_VALUE + ", not " + priority);
+            throw RemotingResponseCode.invalidRequestError("the property " + PRIORITY_PROPERTY + " must be from 0 to "
+                    + Integer.MAX_VALUE + ", not " + priority);
         }
         if (system.getMessageType() != MessageType.NORMAL) {
-            throw RemotingResponseCode.invalidRequestError("a message with a priority (" + PRIORITY_PROPERTY + ") cannot have a delay, a message group or a transaction");
+            throw RemotingResponseCode.invalidRequestError("a message with a priority (" + PRIORITY_PROPERTY
+                    + ") cannot have a delay, a message group or a transaction");
         }
         system.setMessageType(MessageType.PRIORITY).setPriority((int) priority);
     }

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.wire.protocol.NamedProducerFields;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
@@ -11,6 +10,7 @@ import io.argosy.broker.api.Publisher;
 import io.argosy.broker.api.Publisher.QueueSelection;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.wire.protocol.NamedProducerFields;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -32,7 +32,8 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
     public void handle(CallContext context, ByteString bytes, ResponseSink sink) {
         try {
             SendRequest request = decode(context, bytes);
-            boolean tellsQueues = request.senderId() != 0 || !request.producerName().isEmpty();
+            boolean tellsQueues =
+                    request.senderId() != 0 || !request.producerName().isEmpty();
             publisher.send(
                     context,
                     request,

@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.wire.protocol.NamedProducerFields;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
@@ -9,6 +8,7 @@ import io.argosy.broker.api.Publisher.SendResult;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.wire.protocol.Statuses;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,10 +1,10 @@
 package io.argosy.broker.state.command;
 
-import java.nio.charset.StandardCharsets;
-import java.security.NoSuchAlgorithmException;
-import java.security.MessageDigest;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 
 /**
  * The PUBLISH command: a batch of messages for one queue, serialized exactly as the clients sent them. When the command
@@ -163,7 +163,11 @@ public final class PublishBatch implements Command {
             }
             bytes = new byte[overheadBytes(count) + messageBytes];
             payload = ByteBuffer.wrap(bytes);
-            Command.putHeader(payload, Kind.PUBLISH, client.isNamedProducer() ? VERSION_WITH_CHOSEN_IDS : VERSION, timestampMillis);
+            Command.putHeader(
+                    payload,
+                    Kind.PUBLISH,
+                    client.isNamedProducer() ? VERSION_WITH_CHOSEN_IDS : VERSION,
+                    timestampMillis);
             payload.putInt(topicId)
                     .putInt(queueId)
                     .putLong(client.high())

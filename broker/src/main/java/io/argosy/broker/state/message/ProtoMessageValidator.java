@@ -146,7 +146,8 @@ public final class ProtoMessageValidator {
             short longTag = cursor + 1 < limit ? in.getShort(cursor) : 0;
             if (field != (TAG_FIELD << 3 | LENGTH_DELIMITED)
                     && field != (KEYS_FIELD << 3 | LENGTH_DELIMITED)
-                    && longTag != MESSAGE_GROUP_TAG && longTag != PRIORITY_TAG) {
+                    && longTag != MESSAGE_GROUP_TAG
+                    && longTag != PRIORITY_TAG) {
                 fail("field " + (field >>> 3) + " in addition to tag and keys");
             } else {
                 scanSystemField();

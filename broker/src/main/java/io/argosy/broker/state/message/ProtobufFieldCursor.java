@@ -53,7 +53,10 @@ final class ProtobufFieldCursor {
     /** Like {@link #next}, but accepts any bytes, and returns false at the first malformed field. */
     boolean nextIfWellFormed() {
         int type = nextPosition < endPosition ? in.get(nextPosition) & 7 : VARINT;
-        return (type <= LENGTH_DELIMITED || type == FIXED32) && next() && valuePosition <= valueEnd && valueEnd <= endPosition;
+        return (type <= LENGTH_DELIMITED || type == FIXED32)
+                && next()
+                && valuePosition <= valueEnd
+                && valueEnd <= endPosition;
     }
 
     private void advanceOverValue(int length) {
@@ -73,6 +76,6 @@ final class ProtobufFieldCursor {
             }
             shift += 7;
         }
- return value;
+        return value;
     }
 }

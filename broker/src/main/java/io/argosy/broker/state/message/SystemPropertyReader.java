@@ -1,9 +1,9 @@
 package io.argosy.broker.state.message;
 
-import io.argosy.wire.batch.CompactBatchCursor;
-import io.argosy.wire.batch.CompactBatch;
 import io.argosy.broker.state.message.ProtoMessageValidator.RangeVisitor;
 import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
 import java.nio.ByteBuffer;
 
 /**

@@ -1,8 +1,8 @@
 package io.argosy.broker.state.message;
 
 import io.argosy.wire.name.MessageAttributeRules;
-import java.nio.charset.StandardCharsets;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Reads the time to live from a message's user properties, without decoding the other properties. It accepts any bytes,

@@ -1,19 +1,19 @@
 package io.argosy.broker.state.queue;
 
-import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
-import io.argosy.broker.state.message.SystemPropertyReader;
-import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
 import io.argosy.broker.state.store.StateStore;
-import java.util.Optional;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.time.Duration;
-import java.security.MessageDigest;
+import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Remembers the message IDs that named producers have chosen, each for the deduplication window that its topic had when
@@ -64,7 +64,12 @@ final class ChosenIdTable {
      * @param duplicates receives whether each message is a duplicate
      */
     PublishOutcome deduplicate(
-            PublishBatch batch, MessageLocation first, long logIndex, long nowMillis, Duration window, boolean[] duplicates) {
+            PublishBatch batch,
+            MessageLocation first,
+            long logIndex,
+            long nowMillis,
+            Duration window,
+            boolean[] duplicates) {
         deleteExpired(nowMillis, batch.count() + EXTRA_DELETIONS);
         Map<ByteBuffer, MessageLocation> added = new LinkedHashMap<>();
         List<MessageLocation> locations = new ArrayList<>(batch.count());
@@ -76,7 +81,8 @@ final class ChosenIdTable {
             duplicates[i] = location != null;
             if (location == null) {
                 // A duplicate leaves a gap in the tickets, but none in the offsets.
-                location = new MessageLocation(first.queueId(), first.offset() + (first.isPending() ? i : added.size()));
+                location =
+                        new MessageLocation(first.queueId(), first.offset() + (first.isPending() ? i : added.size()));
                 added.put(key, location);
             }
             locations.add(location);
@@ -91,7 +97,8 @@ final class ChosenIdTable {
     }
 
     private Optional<MessageLocation> find(ByteBuffer key, long nowMillis) {
-        return get(key).filter(row -> row.getLong(0) > nowMillis).map(row -> new MessageLocation(row.getInt(8), row.getLong(12)));
+        return get(key).filter(row -> row.getLong(0) > nowMillis)
+                .map(row -> new MessageLocation(row.getInt(8), row.getLong(12)));
     }
 
     private void remember(int topicId, Map<ByteBuffer, MessageLocation> ids, long logIndex, long untilMillis) {
@@ -142,7 +149,8 @@ final class ChosenIdTable {
     }
 
     private Optional<ByteBuffer> get(ByteBuffer key) {
-        return (changes.containsKey(key) ? changes.get(key) : store.get(Family.RECENT_IDS, key.array())).map(ByteBuffer::wrap);
+        return (changes.containsKey(key) ? changes.get(key) : store.get(Family.RECENT_IDS, key.array()))
+                .map(ByteBuffer::wrap);
     }
 
     boolean hasChanges() {
@@ -151,7 +159,8 @@ final class ChosenIdTable {
 
     void writeTo(StateStore.Batch batch) {
         changes.forEach((key, row) -> row.ifPresentOrElse(
-                value -> batch.put(Family.RECENT_IDS, key.array(), value), () -> batch.delete(Family.RECENT_IDS, key.array())));
+                value -> batch.put(Family.RECENT_IDS, key.array(), value),
+                () -> batch.delete(Family.RECENT_IDS, key.array())));
         // Clearing the map would keep its table, whose size every later clear() pays for.
         changes = hasChanges() ? new LinkedHashMap<>() : changes;
     }
@@ -169,11 +178,18 @@ final class ChosenIdTable {
     }
 
     private static ByteBuffer idKey(byte[] hashes, int position) {
-        return ByteBuffer.allocate(1 + HASH_BYTES).put(ID_ROW).put(hashes, position, HASH_BYTES).flip();
+        return ByteBuffer.allocate(1 + HASH_BYTES)
+                .put(ID_ROW)
+                .put(hashes, position, HASH_BYTES)
+                .flip();
     }
 
     private static byte[] entryKey(long untilMillis, long logIndex) {
-        return ByteBuffer.allocate(17).put(ENTRY_ROW).putLong(untilMillis).putLong(logIndex).array();
+        return ByteBuffer.allocate(17)
+                .put(ENTRY_ROW)
+                .putLong(untilMillis)
+                .putLong(logIndex)
+                .array();
     }
 
     private static ByteBuffer countKey(int topicId) {

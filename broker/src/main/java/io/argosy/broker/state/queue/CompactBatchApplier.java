@@ -1,7 +1,5 @@
 package io.argosy.broker.state.queue;
 
-import java.util.stream.IntStream;
-import io.argosy.broker.state.message.SystemPropertyReader;
 import static io.argosy.broker.state.queue.ProducerSequenceTable.ID_UNKNOWN;
 
 import io.argosy.broker.state.command.Command;
@@ -12,6 +10,7 @@ import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageBatch;
 import io.argosy.broker.state.pending.PendingMessageTable;
@@ -28,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Applies log entries that hold compact batches, the batch format of the Argosy client. A batch gets the next offsets
@@ -143,7 +143,9 @@ public final class CompactBatchApplier implements CommandApplier {
                             i - first,
                             entryTimeMillis,
                             tags,
-                            TagHashes.NONE, ttls.resolve(topic.get(), features), sizeBytes);
+                            TagHashes.NONE,
+                            ttls.resolve(topic.get(), features),
+                            sizeBytes);
                 }
                 waited += i - first;
                 first = i + 1;
@@ -208,7 +210,15 @@ public final class CompactBatchApplier implements CommandApplier {
         TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
         MessageTtls ttls = MessageTtls.of(batch, firstOrdinal).resolve(topic, features);
         long base = queues.appendMultiQueuePart(
-                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, ttls, sizeBytes);
+                topic,
+                batch.queueId(),
+                logIndex,
+                firstOrdinal,
+                batch.count(),
+                entryTimeMillis,
+                inEntry,
+                ttls,
+                sizeBytes);
         if (batch.producerId() != 0) {
             producers.recordMultiQueueBatch(logIndex, batch, newestMessageIdCounter(batch, row), base, entryTimeMillis);
         }
@@ -271,12 +281,15 @@ public final class CompactBatchApplier implements CommandApplier {
                 batch.count(),
                 entryTimeMillis,
                 tagHashes(batch),
-                groups, MessageTtls.of(batch, 0).resolve(topic, features), entryBytes);
+                groups,
+                MessageTtls.of(batch, 0).resolve(topic, features),
+                entryBytes);
     }
 
     private boolean prioritiesMatchQueue(TopicView topic, CompactBatch batch) {
         TagHashes queueIds = hashEachMessage(batch, message -> topic.queueOfPriority(message.priority()));
-        return topic.isPriority() && IntStream.range(0, batch.count()).allMatch(i -> queueIds.tagHash(i) == batch.queueId());
+        return topic.isPriority()
+                && IntStream.range(0, batch.count()).allMatch(i -> queueIds.tagHash(i) == batch.queueId());
     }
 
     private TagHashes tagHashes(CompactBatch batch) {

@@ -180,9 +180,7 @@ public final class ConsecutiveMessageRange {
     }
 
     private static void requireRangeAt(byte[] bytes, int position) {
-        int version = bytes.length - position < TAGS_POSITION
-                ? 0
-                : bytes[position] & VERSION_MASK;
+        int version = bytes.length - position < TAGS_POSITION ? 0 : bytes[position] & VERSION_MASK;
         if (version < VERSION || version > VERSION_MULTI_QUEUE) {
             throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
         }

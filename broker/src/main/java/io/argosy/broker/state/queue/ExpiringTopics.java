@@ -1,12 +1,12 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
-import io.argosy.broker.state.store.StateStore;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
-import java.nio.charset.StandardCharsets;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The topics that have ever had a message with a time to live. Each has an empty row in {@link Family#META}, under
@@ -47,6 +47,9 @@ final class ExpiringTopics {
     }
 
     private static byte[] key(int topicId) {
-        return ByteBuffer.allocate(KEY_PREFIX.length + 4).put(KEY_PREFIX).putInt(topicId).array();
+        return ByteBuffer.allocate(KEY_PREFIX.length + 4)
+                .put(KEY_PREFIX)
+                .putInt(topicId)
+                .array();
     }
 }

@@ -249,7 +249,8 @@ public final class MessageEntry {
      */
     public MessageEntry toPlainBatch(ConsecutiveMessageRange range, String topic) {
         return switch (format) {
-            case INDIVIDUAL -> kind == Kind.PUBLISH && !asPublishBatch().hasChosenIds() ? this : of(slicePublishBatch(range));
+            case INDIVIDUAL ->
+                kind == Kind.PUBLISH && !asPublishBatch().hasChosenIds() ? this : of(slicePublishBatch(range));
             case COMPACT -> {
                 CompactBatch batch = asCompactBatch();
                 if (batch.hasMessageGroups()) {

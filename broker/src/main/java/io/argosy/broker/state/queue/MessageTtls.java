@@ -1,15 +1,15 @@
 package io.argosy.broker.state.queue;
 
-import org.jspecify.annotations.Nullable;
+import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.topic.TopicView;
-import io.argosy.wire.name.ResourceNames;
 import io.argosy.broker.state.message.TtlPropertyReader;
-import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Provides the time to live of each message of a log entry, for the queue index. */
 @FunctionalInterface
@@ -67,7 +67,9 @@ public interface MessageTtls {
     /** Returns the times that apply if the messages are added to the topic now: their own, or else its default. */
     default MessageTtls resolve(TopicView topic, FeatureLevel features) {
         long defaultMillis = topic.defaultTtlMillis();
-        if ((this == NONE && defaultMillis == 0) || !features.isOn(Feature.MESSAGE_EXPIRY) || !appliesTo(topic.name())) {
+        if ((this == NONE && defaultMillis == 0)
+                || !features.isOn(Feature.MESSAGE_EXPIRY)
+                || !appliesTo(topic.name())) {
             return NONE;
         }
         return ordinal -> ttlMillis(ordinal) == 0 ? defaultMillis : ttlMillis(ordinal);

@@ -1,6 +1,5 @@
 package io.argosy.broker.state.queue;
 
-import java.util.stream.IntStream;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
 import io.argosy.broker.state.command.PublishBatch;
@@ -24,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Applies log entries that publish individually encoded messages (PUBLISH and HOLD). It drops messages whose id was
@@ -203,7 +203,9 @@ public final class PublishApplier implements CommandApplier {
                     batch.count(),
                     entryTimeMillis,
                     batch::tagHash,
-                    groups, MessageTtls.of(batch).resolve(topic.get(), features), entryBytes);
+                    groups,
+                    MessageTtls.of(batch).resolve(topic.get(), features),
+                    entryBytes);
             return new PublishOutcome.Stored(base);
         }
         appendNonDuplicates(topic.get(), batch, entry, entryTimeMillis, groups);
@@ -216,7 +218,8 @@ public final class PublishApplier implements CommandApplier {
                 ? new MessageLocation(PENDING_QUEUE_ID, PendingMessage.ticket(entry.index(), 0))
                 : new MessageLocation(batch.queueId(), queues.nextOffset(topic, batch.queueId()));
         ensureResultCapacity(batch.count());
-        PublishOutcome outcome = chosenIds.deduplicate(batch, first, entry.index(), timeMillis, topic.dedupWindow(), duplicateFlags);
+        PublishOutcome outcome =
+                chosenIds.deduplicate(batch, first, entry.index(), timeMillis, topic.dedupWindow(), duplicateFlags);
         boolean rejected = outcome instanceof PublishOutcome.TooManyIds;
         if (rejected || hold.isPresent()) {
             queues.countUnindexedEntry(topic.topicId(), entry.index(), EntryShares.entryBytes(entry, features));
@@ -224,7 +227,8 @@ public final class PublishApplier implements CommandApplier {
         if (rejected) {
             return outcome;
         }
-        int duplicates = (int) IntStream.range(0, batch.count()).filter(i -> duplicateFlags[i]).count();
+        int duplicates = (int)
+                IntStream.range(0, batch.count()).filter(i -> duplicateFlags[i]).count();
         if (hold.isPresent()) {
             addPendingNonDuplicates(hold.get(), entry.index(), duplicates, outcome, timeMillis);
         } else {
@@ -246,22 +250,25 @@ public final class PublishApplier implements CommandApplier {
         PublishBatch batch = command.messages();
         long base = PendingMessage.ticket(logIndex, 0);
         int duplicates = findDuplicates(logIndex, batch, PENDING_QUEUE_ID, base, entryTimeMillis);
-        PublishOutcome outcome = duplicates == 0 ? new PublishOutcome.Stored(base) : new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
+        PublishOutcome outcome = duplicates == 0
+                ? new PublishOutcome.Stored(base)
+                : new PublishOutcome.SomeDuplicates(Arrays.copyOf(batchMessageOffsets, batch.count()));
         addPendingNonDuplicates(command, logIndex, duplicates, outcome, entryTimeMillis);
         return outcome;
     }
 
-    private void addPendingNonDuplicates(StorePendingMessages command, long logIndex, int duplicates, PublishOutcome tickets, long entryTimeMillis) {
+    private void addPendingNonDuplicates(
+            StorePendingMessages command, long logIndex, int duplicates, PublishOutcome tickets, long entryTimeMillis) {
         PendingMessageBatch held = PendingMessageBatch.of(command);
         if (duplicates == 0) {
             pendingTable.addPending(logIndex, held, entryTimeMillis);
             return;
-}
-for (int i = 0; i < held.count(); i++) {
+        }
+        for (int i = 0; i < held.count(); i++) {
             if (!duplicateFlags[i]) {
                 pendingTable.storeMessageRow(tickets.offset(i), held, i, entryTimeMillis);
-}
-}
+            }
+        }
     }
 
     /**
@@ -373,7 +380,8 @@ for (int i = 0; i < held.count(); i++) {
                     place.messageCount(),
                     entryTimeMillis,
                     batch::tagHash,
-                    topic.isFifo() ? groups : TagHashes.NONE, ttls.resolve(topic, features),
+                    topic.isFifo() ? groups : TagHashes.NONE,
+                    ttls.resolve(topic, features),
                     EntryShares.bytesAttributedToMessages(entryBytes, batch, first, place.messageCount()));
             findDuplicates(logIndex, hashes.get(i), place.queueId(), base, entryTimeMillis);
             for (int k = 0; k < place.messageCount(); k++) {
@@ -444,7 +452,9 @@ for (int i = 0; i < held.count(); i++) {
                         end - first,
                         timeMillis,
                         batch::tagHash,
-                        groups, ttls, sizeBytes);
+                        groups,
+                        ttls,
+                        sizeBytes);
                 duplicateBytes -= sizeBytes;
             }
             first = end + 1;

@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
 import java.util.List;
+
 /**
  * The result of applying a publish command. If messages were stored, it gives the queue offset of each by its position
  * in the log entry.

@@ -545,12 +545,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int count,
             long timestampMillis,
             TagHashes tags,
-            TagHashes groups, MessageTtls ttls, int sizeBytes) {
+            TagHashes groups,
+            MessageTtls ttls,
+            int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
-        byte[] range = ConsecutiveMessageRange.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore);
+        byte[] range = ConsecutiveMessageRange.encode(
+                logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore);
         pendingWrites.put(key(topic.topicId(), queueId, base), addTtls(topic, range, ttls));
         return base;
     }
@@ -563,7 +566,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int firstOrdinal,
             int count,
             long timestampMillis,
-            TagHashes tags, MessageTtls ttls, int sizeBytes) {
+            TagHashes tags,
+            MessageTtls ttls,
+            int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(

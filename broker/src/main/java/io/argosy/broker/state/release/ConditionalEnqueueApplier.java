@@ -1,6 +1,5 @@
 package io.argosy.broker.state.release;
 
-import io.argosy.broker.state.queue.MessageTtls;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PublishBatch;
@@ -9,6 +8,7 @@ import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.EntryShares;
+import io.argosy.broker.state.queue.MessageTtls;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -137,7 +137,14 @@ public record ConditionalEnqueueApplier(
         for (int i = 0; i <= batch.count(); i++) {
             if (i == batch.count() || !pendingTable.markEnqueued(due.tickets().get(i), entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
-                    append(topic.get(), batch, first, i - first, ttls.resolve(topic.get(), features), entry, entryTimeMillis);
+                    append(
+                            topic.get(),
+                            batch,
+                            first,
+                            i - first,
+                            ttls.resolve(topic.get(), features),
+                            entry,
+                            entryTimeMillis);
                 }
                 first = i + 1;
             }
@@ -146,7 +153,13 @@ public record ConditionalEnqueueApplier(
     }
 
     private void append(
-            TopicView topic, PublishBatch batch, int first, int count, MessageTtls ttls, LogEntry entry, long entryTimeMillis) {
+            TopicView topic,
+            PublishBatch batch,
+            int first,
+            int count,
+            MessageTtls ttls,
+            LogEntry entry,
+            long entryTimeMillis) {
         // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
         // broker versions do not index them for this command, and all replicas must build the same index.
         TagHashes groups = topic.isFifo() && features.isOn(Feature.ATOMIC_SEND)
@@ -162,7 +175,9 @@ public record ConditionalEnqueueApplier(
                 count,
                 entryTimeMillis,
                 batch::tagHash,
-                groups, ttls, sizeBytes);
+                groups,
+                ttls,
+                sizeBytes);
     }
 
     @Override

@@ -1,24 +1,25 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.wire.batch.RecallHandleCodec;
-import io.argosy.broker.state.pending.PendingMessage;
-import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.TrimLog;
-import io.argosy.wire.protocol.NamedProducerFields;
-import io.argosy.broker.state.command.MarkRestored;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.argosy.proto.v2.SystemProperties;
-import io.argosy.proto.v2.SendResultEntry;
-import io.argosy.proto.v2.MessageType;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
-import org.junit.jupiter.api.Test;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.batch.RecallHandleCodec;
+import io.argosy.wire.protocol.NamedProducerFields;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
 
 final class ChosenIdSendTest extends SendFixture {
 
@@ -27,7 +28,8 @@ final class ChosenIdSendTest extends SendFixture {
     }
 
     private List<SendResultEntry> send(String name, SystemProperties.Builder... messages) {
-        var response = leader.send(NamedProducerFields.setName(request(messages), name).build());
+        var response =
+                leader.send(NamedProducerFields.setName(request(messages), name).build());
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
         return response.getEntriesList();
     }
@@ -39,11 +41,17 @@ final class ChosenIdSendTest extends SendFixture {
     @Test
     void duplicateGetsTheQueueAndOffsetOfItsOriginal() {
         assertThat(send("n", propertiesWithId("a"), propertiesWithId("a"), propertiesWithId("b")))
-                .extracting(SendResultEntry::getOffset).containsExactly(0L, 0L, 1L);
+                .extracting(SendResultEntry::getOffset)
+                .containsExactly(0L, 0L, 1L);
 
-        var results = send("n", propertiesWithId("b").setQueueId(2).setTag("changed"), propertiesWithId("c").setQueueId(2));
+        var results = send(
+                "n",
+                propertiesWithId("b").setQueueId(2).setTag("changed"),
+                propertiesWithId("c").setQueueId(2));
 
-        assertThat(results).extracting(result -> NamedProducerFields.queueIdOf(result).orElseThrow() + "@" + result.getOffset()).containsExactly("0@1", "2@0");
+        assertThat(results)
+                .extracting(result -> NamedProducerFields.queueIdOf(result).orElseThrow() + "@" + result.getOffset())
+                .containsExactly("0@1", "2@0");
         assertThat(stored(0)).extracting(SystemProperties::getMessageId).containsExactly("a", "b");
         assertThat(stored(2)).extracting(SystemProperties::getMessageId).containsExactly("c");
     }
@@ -98,7 +106,9 @@ final class ChosenIdSendTest extends SendFixture {
 
         assertThat(results.get(0).getRecallHandle()).isEqualTo(handle);
         assertThat(leader.pendingTable.find(PendingMessage.ticket(4, 0))).isEmpty();
-        assertThat(leader.pendingTable.find(RecallHandleCodec.decodeDelayedMessageTicket(results.get(1).getRecallHandle()))).isPresent();
+        assertThat(leader.pendingTable.find(RecallHandleCodec.decodeDelayedMessageTicket(
+                        results.get(1).getRecallHandle())))
+                .isPresent();
         assertThat(offsetOf("n", "a")).isEqualTo(-1);
         assertThat(stored(0)).isEmpty();
     }
@@ -107,6 +117,7 @@ final class ChosenIdSendTest extends SendFixture {
     void lowerFeatureLevelRejectsChosenIds() {
         leader = leaderAt(17, TopicType.NORMAL);
 
-        assertThat(codeOf(NamedProducerFields.setName(request(propertiesWithId("a")), "n"))).isEqualTo(Code.UNSUPPORTED);
+        assertThat(codeOf(NamedProducerFields.setName(request(propertiesWithId("a")), "n")))
+                .isEqualTo(Code.UNSUPPORTED);
     }
 }

@@ -1,34 +1,35 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.command.MessagePolicy;
-import io.argosy.broker.state.command.ConfigureTopic;
-import io.argosy.broker.TestProtos;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
+
+import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestProtos;
+import io.argosy.broker.TestSettings;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MessagePolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.TestSettings;
-import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.api.ErrorCode;
-import io.argosy.wire.protocol.ProtoTimes;
-import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import static io.argosy.broker.BrokerFixtures.anonymousContext;
-import static io.argosy.broker.TestProtos.textMessage;
-import static io.argosy.broker.TestProtos.propertiesWithId;
-import io.argosy.proto.v2.SystemProperties;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Code;
-import java.util.stream.Stream;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.OptionalInt;
-import java.util.Optional;
 import java.util.List;
-import com.google.protobuf.ByteString;
-import io.argosy.proto.v2.Message;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /** A leader with one topic of three queues, and the ways to send to it. */
 abstract class SendFixture {
@@ -60,12 +61,16 @@ abstract class SendFixture {
     }
 
     void setPolicy(Duration ttl, Duration dedupWindow) {
-        leader.commit(new ConfigureTopic(now(), "t", TestSettings.topic(Optional.empty(), Optional.empty(), OptionalInt.empty())
-                .withMessagePolicy(new MessagePolicy(Optional.of(ttl), Optional.of(dedupWindow)))));
+        leader.commit(new ConfigureTopic(
+                now(),
+                "t",
+                TestSettings.topic(Optional.empty(), Optional.empty(), OptionalInt.empty())
+                        .withMessagePolicy(new MessagePolicy(Optional.of(ttl), Optional.of(dedupWindow)))));
     }
 
     SystemProperties.Builder delayed(String id) {
-        return propertiesWithId(id).setDeliveryTimestamp(ProtoTimes.toProto(leader.clock.instant().plusSeconds(60)));
+        return propertiesWithId(id)
+                .setDeliveryTimestamp(ProtoTimes.toProto(leader.clock.instant().plusSeconds(60)));
     }
 
     static SendMessageRequest.Builder request(SystemProperties.Builder... messages) {
@@ -93,7 +98,8 @@ abstract class SendFixture {
 
     List<SystemProperties> stored(int queueId) {
         return leader.messages(TOPIC_ID, queueId).stream()
-                .map(message -> TestProtos.parse(Message.parser(), ByteString.copyFrom(message.bytes())).getSystemProperties())
+                .map(message -> TestProtos.parse(Message.parser(), ByteString.copyFrom(message.bytes()))
+                        .getSystemProperties())
                 .toList();
     }
 }

@@ -1,34 +1,35 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.broker.state.command.ReleasePendingBatch;
-import io.argosy.broker.state.pending.PendingMessage;
-import io.argosy.broker.state.command.StorePendingMessages;
-import io.argosy.broker.state.command.MessagePayload;
-import io.argosy.broker.state.message.TtlPropertyReader;
-import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.SaveMessages;
-import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
-import io.argosy.broker.state.command.StorePendingBatch;
-import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.TrimLog;
-import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.MarkRestored;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.argosy.proto.v2.SystemProperties;
-import io.argosy.proto.v2.SendMessageRequest;
+
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.MessagePayload;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.SaveMessages;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.message.TtlPropertyReader;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.proto.v2.Code;
-import org.junit.jupiter.api.Test;
-import java.util.stream.IntStream;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Random;
-import java.util.Optional;
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 
 final class TimeToLiveSendTest extends SendFixture {
 
@@ -48,7 +49,11 @@ final class TimeToLiveSendTest extends SendFixture {
     private static CompactBatchBuilder builder(String... ttls) {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[8], "");
         for (String ttl : ttls) {
-            batch.add(ByteBuffer.allocate(1), Optional.of("tag" + ttl), List.of(), ttl.isEmpty() ? Map.of() : Map.of("ARGOSY_TTL_MS", ttl));
+            batch.add(
+                    ByteBuffer.allocate(1),
+                    Optional.of("tag" + ttl),
+                    List.of(),
+                    ttl.isEmpty() ? Map.of() : Map.of("ARGOSY_TTL_MS", ttl));
         }
         return batch;
     }
@@ -92,7 +97,8 @@ final class TimeToLiveSendTest extends SendFixture {
         setPolicy(Duration.ZERO, Duration.ZERO);
         publish(batch(""));
 
-        assertThat(deadlinesFrom(0)).containsExactly(NEVER, now() + 1000, now() + 2000, now() + 1000, now() + 1000, NEVER);
+        assertThat(deadlinesFrom(0))
+                .containsExactly(NEVER, now() + 1000, now() + 2000, now() + 1000, now() + 1000, NEVER);
     }
 
     @Test
@@ -118,7 +124,8 @@ final class TimeToLiveSendTest extends SendFixture {
     void deadlineOfASavedMessageSurvivesATrimAndARestore() {
         codeOf(withTtl(propertiesWithId("a"), "5"));
         var row = new SaveMessages.Row(1, new MessagePayload(lastPayload(), 0));
-        long index = leader.commit(new SaveMessages(now() + 1, List.of(new SaveMessages.QueuePart(TOPIC_ID, 0, 0, 3, 4, List.of(row)))));
+        long index = leader.commit(
+                new SaveMessages(now() + 1, List.of(new SaveMessages.QueuePart(TOPIC_ID, 0, 0, 3, 4, List.of(row)))));
         leader.commit(new TrimLog(now() + 2, index));
         leader.commit(new MarkRestored(now() + 3, 1000, Optional.empty()));
         restart();
@@ -153,7 +160,8 @@ final class TimeToLiveSendTest extends SendFixture {
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = new byte[random.nextInt(200)];
             random.nextBytes(bytes);
-            assertThat(TtlPropertyReader.ttlMillisOf(ByteBuffer.wrap(bytes), 0, bytes.length)).isZero();
+            assertThat(TtlPropertyReader.ttlMillisOf(ByteBuffer.wrap(bytes), 0, bytes.length))
+                    .isZero();
         }
     }
 }

@@ -180,14 +180,17 @@ class RemotingMessageCodecTest {
         assertThat(message.getSystemProperties().getPriority()).isEqualTo(7);
         assertThat(message.getSystemProperties().getMessageType()).isEqualTo(MessageType.PRIORITY);
         assertThat(message.getUserPropertiesMap()).containsOnlyKeys("ARGOSY_TTL_MS");
-        assertThat(RemotingMessageCodec.properties(message, RemotingMessageProperties.of(message), "argosy")).containsEntry("_SYS_MSG_PRIORITY_", "7");
+        assertThat(RemotingMessageCodec.properties(message, RemotingMessageProperties.of(message), "argosy"))
+                .containsEntry("_SYS_MSG_PRIORITY_", "7");
     }
 
     @Test
     void malformedPriorityOrTimeToLiveIsRejected() {
         for (String name : List.of("_SYS_MSG_PRIORITY_", "ARGOSY_TTL_MS")) {
             for (String value : List.of("-1", "high", "", "42949672960")) {
-                assertThatThrownBy(() -> toStoredMessage(name, value)).hasMessageContaining(name).hasFieldOrPropertyWithValue("code", RemotingResponseCode.INVALID_REQUEST);
+                assertThatThrownBy(() -> toStoredMessage(name, value))
+                        .hasMessageContaining(name)
+                        .hasFieldOrPropertyWithValue("code", RemotingResponseCode.INVALID_REQUEST);
             }
         }
     }

@@ -1,19 +1,20 @@
 package io.argosy.broker.state.queue;
 
-import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
-import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import static io.argosy.broker.TestProtos.textMessage;
 import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.util.stream.IntStream;
+
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 
 final class ChosenIdTableTest {
 
@@ -23,17 +24,24 @@ final class ChosenIdTableTest {
 
     /** Sends the IDs in [from, to) with a window of 100 ms, and returns how many are new; -1 if they are rejected. */
     private long send(int topicId, int from, int to, long nowMillis) {
-        List<byte[]> messages = IntStream.range(from, to).mapToObj(id -> textMessage(propertiesWithId("id" + id), "x").build().toByteArray()).toList();
+        List<byte[]> messages = IntStream.range(from, to)
+                .mapToObj(id ->
+                        textMessage(propertiesWithId("id" + id), "x").build().toByteArray())
+                .toList();
         int bytes = messages.stream().mapToInt(message -> message.length).sum();
-        var batch = new PublishBatch.Builder(topicId, 0, nowMillis, ClientHash.ofNamedProducer("", "n"), to - from, bytes);
+        var batch =
+                new PublishBatch.Builder(topicId, 0, nowMillis, ClientHash.ofNamedProducer("", "n"), to - from, bytes);
         messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
         boolean[] duplicates = new boolean[to - from];
-        PublishOutcome outcome = table.deduplicate(batch.build(), new MessageLocation(0, 0), ++logIndex, nowMillis, Duration.ofMillis(100), duplicates);
+        PublishOutcome outcome = table.deduplicate(
+                batch.build(), new MessageLocation(0, 0), ++logIndex, nowMillis, Duration.ofMillis(100), duplicates);
         try (StateStore.Batch changes = store.newBatch()) {
             table.writeTo(changes);
             store.write(changes, logIndex);
         }
-        return outcome instanceof PublishOutcome.TooManyIds ? -1 : IntStream.range(0, to - from).filter(i -> !duplicates[i]).count();
+        return outcome instanceof PublishOutcome.TooManyIds
+                ? -1
+                : IntStream.range(0, to - from).filter(i -> !duplicates[i]).count();
     }
 
     @Test

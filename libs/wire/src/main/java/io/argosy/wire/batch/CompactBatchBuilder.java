@@ -1,12 +1,12 @@
 package io.argosy.wire.batch;
 
-import java.util.OptionalInt;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.zip.CRC32C;
 
 /**
@@ -75,7 +75,12 @@ public final class CompactBatchBuilder {
     }
 
     /** Adds a message without a priority. */
-    public void add(ByteBuffer body, Optional<String> tag, Collection<String> keys, Map<String, String> properties, Optional<String> messageGroup) {
+    public void add(
+            ByteBuffer body,
+            Optional<String> tag,
+            Collection<String> keys,
+            Map<String, String> properties,
+            Optional<String> messageGroup) {
         add(body, tag, keys, properties, messageGroup, OptionalInt.empty());
     }
 
@@ -85,8 +90,9 @@ public final class CompactBatchBuilder {
             Optional<String> tag,
             Collection<String> keys,
             Map<String, String> properties,
-            Optional<String> messageGroup, OptionalInt priority) {
- if (tag.isEmpty() && keys.isEmpty() && properties.isEmpty() && messageGroup.isEmpty() && priority.isEmpty()) {
+            Optional<String> messageGroup,
+            OptionalInt priority) {
+        if (tag.isEmpty() && keys.isEmpty() && properties.isEmpty() && messageGroup.isEmpty() && priority.isEmpty()) {
             add(body);
             return;
         }

@@ -46,7 +46,8 @@ public final class DeadLetterProperties {
 
     /** The properties that are removed from a dead-letter message when it is redriven. */
     public static final Set<String> PROPERTIES_REMOVED_ON_REDRIVE = Stream.concat(
-                    ORIGIN_PROPERTIES.stream(), Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND, MessageAttributeRules.TTL_PROPERTY))
+                    ORIGIN_PROPERTIES.stream(),
+                    Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND, MessageAttributeRules.TTL_PROPERTY))
             .collect(Collectors.toUnmodifiableSet());
 
     private DeadLetterProperties() {}

@@ -109,8 +109,10 @@ public final class MessageAttributeRules {
             return violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "user property " + name + " is reserved");
         }
         if (name.equals(TTL_PROPERTY) && parseTtlMillis(value) == 0) {
-            return violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
-                    "the time to live (" + TTL_PROPERTY + ") must be a whole number of milliseconds from 1 to " + TTL_MILLIS_MAX + " (366 days)");
+            return violation(
+                    Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
+                    "the time to live (" + TTL_PROPERTY + ") must be a whole number of milliseconds from 1 to "
+                            + TTL_MILLIS_MAX + " (366 days)");
         }
         return hasControlCharacter(name) || hasControlCharacter(value)
                 ? violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "a user property contains a control character")

@@ -1,11 +1,11 @@
 package io.argosy.wire.protocol;
 
-import java.util.OptionalInt;
-import java.util.List;
-import io.argosy.proto.v2.SendResultEntry;
-import io.argosy.proto.v2.SendMessageRequest;
-import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendResultEntry;
+import java.util.List;
+import java.util.OptionalInt;
 
 /** The protobuf fields that Argosy adds to SendMessage for messages whose IDs the application has chosen. */
 public final class NamedProducerFields {
@@ -20,12 +20,15 @@ public final class NamedProducerFields {
 
     public static SendMessageRequest.Builder setName(SendMessageRequest.Builder request, String name) {
         var field = UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFromUtf8(name));
-        return request.mergeUnknownFields(UnknownFieldSet.newBuilder().addField(NAME_FIELD, field.build()).build());
+        return request.mergeUnknownFields(
+                UnknownFieldSet.newBuilder().addField(NAME_FIELD, field.build()).build());
     }
 
     /** Returns the queue of the message, or of its original if it is a duplicate; empty if the broker ignored the name. */
     public static OptionalInt queueIdOf(SendResultEntry result) {
         List<Long> location = result.getUnknownFields().getField(LOCATION_FIELD).getVarintList();
-        return location.isEmpty() ? OptionalInt.empty() : OptionalInt.of(location.get(0).intValue());
+        return location.isEmpty()
+                ? OptionalInt.empty()
+                : OptionalInt.of(location.get(0).intValue());
     }
 }

@@ -1,6 +1,5 @@
 package io.argosy.client.internal.ordered;
 
-import java.util.OptionalInt;
 import io.argosy.client.Message;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -131,7 +131,9 @@ final class OrderedBatchSender implements AutoCloseable {
 
         private int queueOf(OrderedMessage send) {
             OptionalInt priority = send.originalMessage.priority();
-            return priority.isPresent() ? Math.min(priority.getAsInt(), fifoQueueCount - 1) : MessageGroupPartitioner.queueOf(send.messageGroupHash, fifoQueueCount);
+            return priority.isPresent()
+                    ? Math.min(priority.getAsInt(), fifoQueueCount - 1)
+                    : MessageGroupPartitioner.queueOf(send.messageGroupHash, fifoQueueCount);
         }
 
         void onBatchFinished() {
@@ -178,7 +180,13 @@ final class OrderedBatchSender implements AutoCloseable {
             }
             CompactBatchBuilder batch = new CompactBatchBuilder(new byte[bodiesBytes], HostName.LOCAL);
             for (Message message : messages) {
-                batch.add(message.body(), message.tag(), message.keys(), message.properties(), message.messageGroup(), message.priority());
+                batch.add(
+                        message.body(),
+                        message.tag(),
+                        message.keys(),
+                        message.properties(),
+                        message.messageGroup(),
+                        message.priority());
             }
             return batch.seal(header, codec);
         }

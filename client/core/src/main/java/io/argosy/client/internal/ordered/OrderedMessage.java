@@ -1,6 +1,5 @@
 package io.argosy.client.internal.ordered;
 
-import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
@@ -13,6 +12,7 @@ import io.argosy.client.internal.send.PendingSend;
 import io.argosy.client.internal.send.SenderToProducerCallbacks;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.protocol.NamedProducerFields;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -99,7 +99,9 @@ final class OrderedMessage extends PendingSend {
             boolean waits = transactional
                     || originalMessage.deliverAt().isPresent()
                     || originalMessage.deliverAfter().isPresent();
-            if (waits || id.chosen() != null || (messageGroupHash == 0 && originalMessage.priority().isEmpty())) {
+            if (waits
+                    || id.chosen() != null
+                    || (messageGroupHash == 0 && originalMessage.priority().isEmpty())) {
                 encodedMessage();
             }
         }
@@ -131,7 +133,9 @@ final class OrderedMessage extends PendingSend {
 
     /** Changes the target queue. The message must be neither queued for sending nor in flight. */
     void moveToQueue(QueueRef other) {
-        unbatchedForm.queue = originalMessage.priority().isPresent() ? new QueueRef(other.topic(), other.group(), GrpcMessageEncoder.ANY_QUEUE_ID) : other;
+        unbatchedForm.queue = originalMessage.priority().isPresent()
+                ? new QueueRef(other.topic(), other.group(), GrpcMessageEncoder.ANY_QUEUE_ID)
+                : other;
         if (unbatchedForm.encodedMessage != null) {
             unbatchedForm.encodedMessage = null;
             unbatchedForm.encodedMessage();
@@ -141,7 +145,10 @@ final class OrderedMessage extends PendingSend {
     void onStored(SenderToProducerCallbacks owner, SendResultEntry entry) {
         if (hasChosenId()) {
             QueueRef sentTo = unbatchedForm.queue;
-            unbatchedForm.queue = new QueueRef(sentTo.topic(), sentTo.group(), NamedProducerFields.queueIdOf(entry).orElseThrow());
+            unbatchedForm.queue = new QueueRef(
+                    sentTo.topic(),
+                    sentTo.group(),
+                    NamedProducerFields.queueIdOf(entry).orElseThrow());
         }
         boolean waits = unbatchedForm.transactional || !entry.getRecallHandle().isEmpty();
         String transactionId = unbatchedForm.transactional ? entry.getTransactionId() : "";

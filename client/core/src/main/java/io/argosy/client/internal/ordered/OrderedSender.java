@@ -1,6 +1,5 @@
 package io.argosy.client.internal.ordered;
 
-import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ArgosyException.Refused;
 import io.argosy.client.Message;
@@ -25,6 +24,7 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.protocol.NamedProducerFields;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -108,7 +108,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     /** Returns whether the message cannot go into an ordinary batch. */
     public static boolean handlesMessage(Message message) {
-        return message.messageGroup().isPresent() || message.priority().isPresent() || message.id().isPresent()
+        return message.messageGroup().isPresent()
+                || message.priority().isPresent()
+                || message.id().isPresent()
                 || message.deliverAt().isPresent()
                 || message.deliverAfter().isPresent();
     }
@@ -138,14 +140,14 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         QueueRef queue = topic.chooseQueue(message);
         Instant now = link.settings().clock().instant();
         MessageId id = message.id().isPresent() ? new MessageId(message.id().get()) : idGenerator.next(now);
-        var single =
-                new OrderedMessage.UnbatchedForm(message, id, queue, half, signer.namespace(), now);
+        var single = new OrderedMessage.UnbatchedForm(message, id, queue, half, signer.namespace(), now);
         runLockedThenSendReady(() -> {
             requireOpen();
             long deadlineNanos = link.nanoTime() + deliveryTimeoutNanos;
             OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushTracker);
             OrderedLane lane = topic.chooseLane(send, queue);
-            send.allowsAnyQueue = message.messageGroup().isEmpty() && !send.hasChosenId() && Partitioner.allowsAnyQueue(message);
+            send.allowsAnyQueue =
+                    message.messageGroup().isEmpty() && !send.hasChosenId() && Partitioner.allowsAnyQueue(message);
             send.sequence = ++acceptedMessageCount;
             lane.add(send);
             topic.pendingMessages++;
@@ -319,7 +321,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             long nextEnd = retryDeadlineNanos(next, now);
             boolean fits = sizeBytes + next.sizeBytes <= options.batchBytesMax()
                     && nextEnd - first <= Math.min(deliveryDeadlineMarginNanos, REQUEST_DEADLINE_SPREAD_NANOS_MAX)
-                    && next.hasChosenId() == head.hasChosenId() && (groupQueues == 0 || next.fitsInBatch());
+                    && next.hasChosenId() == head.hasChosenId()
+                    && (groupQueues == 0 || next.fitsInBatch());
             if (!sends.isEmpty() && !fits) {
                 break;
             }
@@ -422,9 +425,17 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             OrderedMessage send = request.sends.get(i);
             var entry = response.getEntries(i);
             Status status = entry.getStatus();
-            if (status.getCode() == Code.OK && send.hasChosenId() && NamedProducerFields.queueIdOf(entry).isEmpty()) {
-                rerouteOrFail(request, send, producerCallbacks.toException(new CallFailure(CallFailure.Kind.UNKNOWN_OUTCOME, Code.UNSUPPORTED_VALUE,
-                        "the message was stored, possibly as a duplicate: broker group " + request.lane.brokerGroup + " does not support named producers; upgrade it")));
+            if (status.getCode() == Code.OK
+                    && send.hasChosenId()
+                    && NamedProducerFields.queueIdOf(entry).isEmpty()) {
+                rerouteOrFail(
+                        request,
+                        send,
+                        producerCallbacks.toException(new CallFailure(
+                                CallFailure.Kind.UNKNOWN_OUTCOME,
+                                Code.UNSUPPORTED_VALUE,
+                                "the message was stored, possibly as a duplicate: broker group "
+                                        + request.lane.brokerGroup + " does not support named producers; upgrade it")));
             } else if (status.getCode() == Code.OK) {
                 request.finishSend(send, () -> send.onStored(producerCallbacks, entry));
             } else if (StatusCodeClassifier.isRetryable(status.getCode()) && retryDeadlineNanos(send, now) - now > 0) {
@@ -525,9 +536,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             // original error, which says the same.
             return Optional.empty();
         }
-        OrderedLane to = queue.group().equals(from.brokerGroup)
-                ? from
-                : from.topic.chooseLane(send, queue);
+        OrderedLane to = queue.group().equals(from.brokerGroup) ? from : from.topic.chooseLane(send, queue);
         if (send.messageGroupHash != 0 && !to.equals(from) && to.highestSentSequence > send.sequence) {
             return Optional.empty();
         }
@@ -576,14 +585,14 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * they are older. Called with the lock held.
      */
     private void failOver(OrderedLane from, QueueRef queue) {
-        
+
         List<OrderedMessage> moved = from.removeMessagesEligibleForFailover();
         for (int i = moved.size() - 1; i >= 0; i--) {
             moved.get(i).moveToQueue(queue);
             OrderedLane to = from.topic.chooseLane(moved.get(i), queue);
- to.addFirst(moved.get(i));
- markReadyIfDue(to);
- }
+            to.addFirst(moved.get(i));
+            markReadyIfDue(to);
+        }
     }
 
     // --- Expiry, flush and close.

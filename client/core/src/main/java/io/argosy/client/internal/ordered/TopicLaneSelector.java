@@ -1,7 +1,5 @@
 package io.argosy.client.internal.ordered;
 
-import java.util.Objects;
-import java.util.stream.Collectors;
 import static io.argosy.client.internal.send.GrpcMessageEncoder.ANY_QUEUE_ID;
 
 import io.argosy.client.Message;
@@ -15,9 +13,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -33,13 +33,18 @@ final class TopicLaneSelector {
      */
     static final int LANES_PER_BROKER_GROUP = 4;
 
-    private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> brokerGroups, Map<String, List<RouteQueue>> byBrokerGroup) {
- static WritableQueues of(TopicRoute route) {
+    private record WritableQueues(
+            TopicRoute route,
+            List<RouteQueue> queues,
+            List<String> brokerGroups,
+            Map<String, List<RouteQueue>> byBrokerGroup) {
+        static WritableQueues of(TopicRoute route) {
             List<RouteQueue> writable = route.writableQueues();
             return new WritableQueues(
                     route,
                     writable,
-                    writable.stream().map(RouteQueue::group).distinct().toList(), writable.stream().collect(Collectors.groupingBy(RouteQueue::group)));
+                    writable.stream().map(RouteQueue::group).distinct().toList(),
+                    writable.stream().collect(Collectors.groupingBy(RouteQueue::group)));
         }
     }
 
@@ -96,7 +101,8 @@ final class TopicLaneSelector {
         }
         OptionalInt wanted = Partitioner.queueIndexOf(message, queues.size());
         if (wanted.isEmpty()) {
-            RouteQueue queue = message.id().isPresent() ? nextQueueForId(message.id().get(), now) : nextQueue(now);
+            RouteQueue queue =
+                    message.id().isPresent() ? nextQueueForId(message.id().get(), now) : nextQueue(now);
             return new QueueRef(name, queue.group(), message.priority().isPresent() ? ANY_QUEUE_ID : queue.queueId());
         }
         if (wanted.getAsInt() >= queues.size()) {

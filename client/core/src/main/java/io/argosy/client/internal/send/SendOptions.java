@@ -1,8 +1,8 @@
 package io.argosy.client.internal.send;
 
-import java.util.Optional;
 import io.argosy.wire.batch.BodyCompressionCodec;
 import java.time.Duration;
+import java.util.Optional;
 
 /** A producer's limits and timeouts, which {@code Producer.Builder} documents. */
 public record SendOptions(
@@ -14,4 +14,5 @@ public record SendOptions(
         Duration deliveryTimeout,
         int requestsInFlightMax,
         long bytesInFlightMax,
-        BodyCompressionCodec compression, Optional<String> name) {}
+        BodyCompressionCodec compression,
+        Optional<String> name) {}
