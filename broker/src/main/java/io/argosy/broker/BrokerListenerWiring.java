@@ -214,6 +214,7 @@ final class BrokerListenerWiring {
                 .orElse(new QueueBoundsLookup.Bounds(0, 0));
         return RemotingHandlerWiring.Dependencies.of(
                 services,
+                state.consumerGroups()::settings,
                 finder,
                 queueBounds,
                 new OpenTransactionScanner(

@@ -20,6 +20,8 @@ import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.ListTopicsRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.User;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ExitCode;
@@ -214,6 +216,14 @@ final class BrokerClusterTest {
             orders.send(producer, 0, 1);
         }
         orders.receive(1);
+        var admin = admin(cluster.awaitLeader());
+        var priority = createTopicRequest("urgent", 2).toBuilder().setType(TopicType.TOPIC_TYPE_PRIORITY);
+        assertThat(admin.createTopic(priority.build()).hasTopic()).isTrue();
+        var seek = SeekGroupRequest.newBuilder()
+                .setGroup("readers")
+                .setTopic("urgent")
+                .setEarliest(true);
+        await().until(() -> admin.seekGroup(seek.build()).getQueuesCount() == 2);
         new ClusterSettingsFixture(cluster)
                 .replace(ClusterSettings.newBuilder()
                         .addUsers(User.newBuilder().setName("shop").setMessagesIn(1))

@@ -551,4 +551,8 @@ public final class LeaderWiring {
     public TransactionResolver transactionResolver() {
         return transactionResolver;
     }
+
+    public QueueAssignmentCoordinator assignmentCoordinator() {
+        return assignmentCoordinator;
+    }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -42,6 +43,7 @@ public final class ConsumerGroupMetrics {
     private final Sources sources;
     private final MultiGauge lag;
     private final MultiGauge lagSeconds;
+    private final MultiGauge levelLagSeconds;
     private final MultiGauge inFlight;
     private final MultiGauge backoffGauge;
     private final MultiGauge paused;
@@ -65,6 +67,7 @@ public final class ConsumerGroupMetrics {
     public record Sources(
             ConsumerGroupViews groups,
             IntFunction<String> topicName,
+            IntPredicate isPriorityTopic,
             TopicProgress.StoreTimes storeTimes,
             Supplier<List<Loss>> unreadMessageLosses,
             ToLongFunction<String> deadLetters,
@@ -82,6 +85,9 @@ public final class ConsumerGroupMetrics {
                 .register(registry);
         this.lagSeconds = MultiGauge.builder("argosy.group.lag.seconds")
                 .description("Age of the oldest message that the consumer group has not acknowledged")
+                .register(registry);
+        this.levelLagSeconds = MultiGauge.builder("argosy.group.level.lag.seconds")
+                .description("Age of the oldest unacknowledged message at one level of a priority topic")
                 .register(registry);
         this.inFlight = MultiGauge.builder("argosy.group.inflight")
                 .description("Messages delivered to the consumer group and not acknowledged yet")
@@ -135,6 +141,7 @@ public final class ConsumerGroupMetrics {
         }
         List<MultiGauge.Row<?>> lags = new ArrayList<>();
         List<MultiGauge.Row<?>> ages = new ArrayList<>();
+        List<MultiGauge.Row<?>> levelAges = new ArrayList<>();
         List<MultiGauge.Row<?>> inFlights = new ArrayList<>();
         List<MultiGauge.Row<?>> waiting = new ArrayList<>();
         List<MultiGauge.Row<?>> pauses = new ArrayList<>();
@@ -161,6 +168,15 @@ public final class ConsumerGroupMetrics {
                 pending.add(MultiGauge.Row.of(group, counts.pending()));
                 enqueuedRetries.put(group, counts.totalEnqueued());
             });
+            for (QueueView queue : queues) {
+                if (sources.isPriorityTopic.test(queue.topicId()) && levelAges.size() < GROUP_TOPICS_MAX) {
+                    Tags tags = groupTopicTags(name, sources.topicName.apply(queue.topicId()))
+                            .and("level", Integer.toString(queue.queueId()));
+                    long oldestMillis = TopicProgress.oldestMillis(queue, sources.storeTimes)
+                            .orElse(nowMillis);
+                    levelAges.add(MultiGauge.Row.of(tags, Math.max(0, nowMillis - oldestMillis) / 1e3));
+                }
+            }
             for (TopicProgress progress : TopicProgress.of(queues, sources.storeTimes)) {
                 Tags tags = groupTopicTags(name, sources.topicName.apply(progress.topicId()));
                 long oldestMillis = progress.oldestMillis().orElse(nowMillis);
@@ -181,6 +197,7 @@ public final class ConsumerGroupMetrics {
         }
         lag.register(lags, true);
         lagSeconds.register(ages, true);
+        levelLagSeconds.register(levelAges, true);
         inFlight.register(inFlights, true);
         backoffGauge.register(waiting, true);
         paused.register(pauses, true);

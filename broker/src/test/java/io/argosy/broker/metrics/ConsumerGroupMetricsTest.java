@@ -30,6 +30,7 @@ final class ConsumerGroupMetricsTest {
     private final Map<String, Long> deadLetterCounts = new HashMap<>();
     private long deletedUnreadCount;
     private boolean countsAreReplicated;
+    private boolean isPriorityTopic;
     private final ConsumerGroupMetrics metrics = new ConsumerGroupMetrics(
             registry,
             new ConsumerGroupMetrics.Sources(
@@ -81,6 +82,7 @@ final class ConsumerGroupMetricsTest {
                         }
                     },
                     topic -> "orders",
+                    topic -> isPriorityTopic,
                     (topic, queue, offset) -> OptionalLong.of(1_000),
                     () -> List.of(new Loss("zzz", topicView("orders", 1, 1, Duration.ofHours(1)), 9)),
                     group -> deadLetterCounts.getOrDefault(group, 0L),
@@ -103,6 +105,21 @@ final class ConsumerGroupMetricsTest {
                 .isEqualTo(7);
         assertThat(registry.get("argosy.group.lag.seconds").gauge().value()).isEqualTo(3);
         assertThat(registry.get("argosy.group.omitted").gauge().value()).isZero();
+    }
+
+    @Test
+    void onlyPriorityTopicsHaveALagPerLevel() {
+        groupNames.add("billing");
+        metrics.update();
+        assertThat(registry.find("argosy.group.level.lag.seconds").gauges()).isEmpty();
+
+        isPriorityTopic = true;
+        metrics.update();
+        assertThat(registry.get("argosy.group.level.lag.seconds")
+                        .tags("level", "0")
+                        .gauge()
+                        .value())
+                .isEqualTo(3);
     }
 
     @Test

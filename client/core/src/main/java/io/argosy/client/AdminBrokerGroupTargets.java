@@ -6,6 +6,7 @@ import io.argosy.client.internal.AdminCalls;
 import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v2.Code;
@@ -116,6 +117,15 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
             }
         });
         return done;
+    }
+
+    void requireSupported(FeatureLevelCheck check, Collection<String> brokerGroups) {
+        for (String name : brokerGroups) {
+            check.problemIn(name, adminForBrokerGroup(name, "reading the feature level"))
+                    .ifPresent(problem -> {
+                        throw new ArgosyException.Refused(problem, Code.UNSUPPORTED_VALUE);
+                    });
+        }
     }
 
     static boolean isSuccess(Message response) {

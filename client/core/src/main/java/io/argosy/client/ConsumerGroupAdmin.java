@@ -1,6 +1,7 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClientInfo;
@@ -53,6 +54,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
             AdminBrokerGroupTargets.Cluster cluster,
             Map<String, DescribeGroupResponse> places,
             ConfigureGroupRequest request) {
+        targets.requireSupported(FeatureLevelCheck.of(request), cluster.availableGroups());
         List<GroupSettingsInfo> responses = configure(cluster.availableGroups(), places, request);
         if (SettingsRequestBuilder.wasAllFailPolicyIgnored(request, responses)) {
             throw new ArgosyException.Refused(

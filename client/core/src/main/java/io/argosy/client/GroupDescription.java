@@ -1,8 +1,10 @@
 package io.argosy.client;
 
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.IfExpired;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,10 +41,37 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
             Optional<Instant> pausedUntil,
             String pauseReason,
             Duration ackTimeout,
-            Duration fifoAckTimeout) {
+            Duration fifoAckTimeout,
+            int priorityFactor,
+            GroupOptions.IfExpired ifExpired) {
 
         public Settings {
             delays = List.copyOf(delays);
+        }
+
+        /** Creates consumer group settings with the default priority factor and action for expired messages. */
+        public Settings(
+                int attempts,
+                List<Duration> delays,
+                boolean startsAtEnd,
+                Duration keepFilters,
+                boolean waitsIfAllFail,
+                Optional<Instant> pausedUntil,
+                String pauseReason,
+                Duration ackTimeout,
+                Duration fifoAckTimeout) {
+            this(
+                    attempts,
+                    delays,
+                    startsAtEnd,
+                    keepFilters,
+                    waitsIfAllFail,
+                    pausedUntil,
+                    pauseReason,
+                    ackTimeout,
+                    fifoAckTimeout,
+                    FeatureLevelCheck.PRIORITY_FACTOR_DEFAULT,
+                    GroupOptions.IfExpired.DEAD_LETTER);
         }
 
         /**
@@ -116,7 +145,13 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                         pausedUntil,
                         pausedUntil.isPresent() ? settings.getPauseReason() : "",
                         ackTimeout(settings.getAckTimeoutMillis()),
-                        ackTimeout(settings.getFifoAckTimeoutMillis())),
+                        ackTimeout(settings.getFifoAckTimeoutMillis()),
+                        settings.hasPriorityFactor()
+                                ? settings.getPriorityFactor()
+                                : FeatureLevelCheck.PRIORITY_FACTOR_DEFAULT,
+                        settings.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD
+                                ? GroupOptions.IfExpired.DISCARD
+                                : GroupOptions.IfExpired.DEAD_LETTER),
                 group.getQueuesList().stream()
                         .map(queue -> new Progress(
                                 new QueueRef(queue.getTopic(), brokerGroup, queue.getQueueId()),

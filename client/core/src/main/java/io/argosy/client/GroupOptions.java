@@ -33,6 +33,14 @@ public final class GroupOptions {
         CONTINUE
     }
 
+    /** What a consumer group does with a message whose time to live has ended. */
+    public enum IfExpired {
+        /** Moves the message to the dead-letter queue, with the cause {@code ttl-expired}. This is the default. */
+        DEAD_LETTER,
+        /** Skips the message, and only counts it. */
+        DISCARD
+    }
+
     private final ConfigureGroupRequest request;
 
     /** Creates options in which nothing is set. */
@@ -108,6 +116,23 @@ public final class GroupOptions {
     public GroupOptions ackTimeout(Duration timeout) {
         return new GroupOptions(request.toBuilder()
                 .setAckTimeoutMillis(requireNonNegative(timeout, "ackTimeout").toMillis()));
+    }
+
+    /**
+     * Sets the percentage of receives from a priority topic that take the most urgent messages. The other receives start
+     * at each level in turn, so that low levels are not starved.
+     *
+     * @param percent 0 to 100; the default is 100
+     */
+    public GroupOptions priorityFactor(int percent) {
+        return new GroupOptions(request.toBuilder()
+                .setPriorityFactor(ArgumentChecks.requireInRange(percent, 0, 100, "priorityFactor")));
+    }
+
+    /** Sets what happens to a message whose time to live has ended. */
+    public GroupOptions ifExpired(IfExpired action) {
+        return new GroupOptions(
+                request.toBuilder().setIfExpired(io.argosy.proto.v1.IfExpired.valueOf("IF_EXPIRED_" + action.name())));
     }
 
     /** Pauses delivery to the consumer group for the given time. Its consumers stay connected. */

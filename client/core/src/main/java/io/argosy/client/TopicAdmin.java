@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -40,6 +41,9 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                         name, BrokerGroupChooser.availableGroups(cluster.groups()))
                 .get(0)
                 .name();
+        targets.requireSupported(
+                FeatureLevelCheck.ofTopic(request.getType(), request.getTtlMillis(), request.getDedupWindowMillis()),
+                List.of(chosen));
         CreateTopicResponse response =
                 targets.request(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
         awaitRoute(name, Map.of(chosen, response.getTopic().getQueueCount()));
@@ -79,6 +83,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         whole.validationError().ifPresent(problem -> {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
+        targets.requireSupported(FeatureLevelCheck.of(change), places.keySet());
         TopicChangePlanner.reservedSpaceCheckRequest(change)
                 .ifPresent(check -> targets.sendToEachBrokerGroup(
                                 places.keySet(),

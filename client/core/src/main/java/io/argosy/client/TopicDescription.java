@@ -3,18 +3,20 @@ package io.argosy.client;
 import io.argosy.client.TopicOptions.Permission;
 import io.argosy.client.TopicOptions.WhenFull;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * The state and settings of a topic, combined over all broker groups that host it.
  *
  * @param brokerGroups the names of the broker groups that host the topic
- * @param queues the total number of queues
+ * @param queues the total number of queues, or the number of levels of a priority topic
  * @param messages the number of messages that can currently be read
  * @param reserveBytes the topic's reserve in each broker group; 0 if it has none
+ * @param ttl the time to live of new messages that have none of their own
+ * @param dedupWindow how long a message ID that the application chose is deduplicated; zero with older brokers
  */
 public record TopicDescription(
         String name,
@@ -25,7 +27,34 @@ public record TopicDescription(
         TopicOptions.Type type,
         Permission permission,
         WhenFull whenFull,
-        long reserveBytes) {
+        long reserveBytes,
+        Optional<Duration> ttl,
+        Duration dedupWindow) {
+
+    /** Creates the description of a topic without a time to live or a deduplication window. */
+    public TopicDescription(
+            String name,
+            List<String> brokerGroups,
+            int queues,
+            long messages,
+            Duration retention,
+            TopicOptions.Type type,
+            Permission permission,
+            WhenFull whenFull,
+            long reserveBytes) {
+        this(
+                name,
+                brokerGroups,
+                queues,
+                messages,
+                retention,
+                type,
+                permission,
+                whenFull,
+                reserveBytes,
+                Optional.empty(),
+                Duration.ZERO);
+    }
 
     /** Creates the description of a topic without a reserve. */
     public TopicDescription(
@@ -51,7 +80,11 @@ public record TopicDescription(
                 topic.getQueueCount(),
                 messages,
                 Duration.ofMillis(topic.getRetentionMillis()),
-                topic.getType() == TopicType.TOPIC_TYPE_FIFO ? TopicOptions.Type.FIFO : TopicOptions.Type.NORMAL,
+                switch (topic.getType()) {
+                    case TOPIC_TYPE_NORMAL, TOPIC_TYPE_UNSPECIFIED, UNRECOGNIZED -> TopicOptions.Type.NORMAL;
+                    case TOPIC_TYPE_FIFO -> TopicOptions.Type.FIFO;
+                    case TOPIC_TYPE_PRIORITY -> TopicOptions.Type.PRIORITY;
+                },
                 switch (topic.getPermission()) {
                     case TOPIC_PERMISSION_READ -> Permission.READ;
                     case TOPIC_PERMISSION_WRITE -> Permission.WRITE;
@@ -62,7 +95,9 @@ public record TopicDescription(
                 topic.getWhenFull() == io.argosy.proto.v1.WhenFull.WHEN_FULL_REFUSE
                         ? WhenFull.REFUSE
                         : WhenFull.DELETE_OLDEST,
-                topic.getReserveBytes());
+                topic.getReserveBytes(),
+                Optional.of(Duration.ofMillis(topic.getTtlMillis())).filter(time -> !time.isZero()),
+                Duration.ofMillis(topic.getDedupWindowMillis()));
     }
 
     /**
@@ -75,12 +110,14 @@ public record TopicDescription(
                 Stream.concat(brokerGroups.stream(), other.brokerGroups.stream())
                         .sorted()
                         .toList(),
-                queues + other.queues,
+                type == TopicOptions.Type.PRIORITY ? Math.max(queues, other.queues) : queues + other.queues,
                 messages + other.messages,
                 retention,
                 type,
                 permission,
                 whenFull,
-                reserveBytes);
+                reserveBytes,
+                ttl,
+                dedupWindow);
     }
 }

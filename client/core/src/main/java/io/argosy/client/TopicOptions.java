@@ -18,7 +18,9 @@ public final class TopicOptions {
         /** Ordinary, delayed and transactional messages. */
         NORMAL,
         /** Messages with a message group, which are delivered in order within that group. */
-        FIFO
+        FIFO,
+        /** Messages with a priority. Each queue is a level, and higher levels are delivered first. */
+        PRIORITY
     }
 
     /** The operations that clients may perform on a topic. */
@@ -48,7 +50,10 @@ public final class TopicOptions {
         this.request = request.build();
     }
 
-    /** Sets the total number of queues over all broker groups. The number can never be reduced. */
+    /**
+     * Sets the total number of queues over all broker groups, or the number of levels of a priority topic. The number
+     * can never be reduced.
+     */
     public TopicOptions queues(int count) {
         return new TopicOptions(
                 request.toBuilder().setQueueCount(ArgumentChecks.requireInRange(count, 1, 1 << 20, "queues")));
@@ -96,6 +101,30 @@ public final class TopicOptions {
         return new TopicOptions(request.toBuilder().setReserveBytes(bytes));
     }
 
+    /**
+     * Sets the time to live of new messages that have none of their own, up to 366 days. Stored messages keep their
+     * deadlines.
+     */
+    public TopicOptions ttl(Duration time) {
+        long millis = Math.max(1, ArgumentChecks.requirePositive(time, "ttl").toMillis());
+        return new TopicOptions(request.toBuilder().setTtlMillis(millis));
+    }
+
+    /** Removes the topic's {@link #ttl time to live}. */
+    public TopicOptions noTtl() {
+        return new TopicOptions(request.toBuilder().setTtlMillis(0));
+    }
+
+    /**
+     * Sets how long a message ID that the application chose is deduplicated: from one minute to 24 hours. The default is
+     * ten minutes.
+     */
+    public TopicOptions dedupWindow(Duration time) {
+        long millis =
+                Math.max(1, ArgumentChecks.requirePositive(time, "dedupWindow").toMillis());
+        return new TopicOptions(request.toBuilder().setDedupWindowMillis(millis));
+    }
+
     AlterTopicRequest toAlterRequest(String topic) {
         return request.toBuilder().setName(topic).build();
     }
@@ -112,6 +141,8 @@ public final class TopicOptions {
                 .setType(request.getType())
                 .setWhenFull(request.getWhenFull())
                 .setReserveBytes(request.getReserveBytes())
+                .setTtlMillis(request.getTtlMillis())
+                .setDedupWindowMillis(request.getDedupWindowMillis())
                 .build();
     }
 }

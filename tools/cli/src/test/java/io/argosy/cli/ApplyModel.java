@@ -25,9 +25,10 @@ final class ApplyModel {
     private static final JsonNode DEFAULTS = json("""
             {'namespaces': {'reserve': 'none'},
              'topics': {'type': 'normal', 'retention': '3d', 'when-full': 'delete-oldest', 'reserve': 'none',
-                        'permission': 'read-write'},
+                        'permission': 'read-write', 'ttl': 'none', 'dedup-window': '10m'},
              'groups': {'attempts': 'default', 'delays': 'default', 'keep-filters': 'default',
-                        'if-all-fail': 'default', 'ack-timeout': 'default'},
+                        'if-all-fail': 'default', 'ack-timeout': 'default',
+                        'priority-factor': 100, 'if-expired': 'dead-letter'},
              'users': {'superuser': false, 'disabled': false, 'remoting-admin': true, 'permissions': [],
                        'bytes-in': 'none', 'messages-in': 'none', 'bytes-out': 'none', 'messages-out': 'none',
                        'connections': 'none', 'topics': 'none', 'groups': 'none', 'queues': 'none'}}

@@ -98,6 +98,7 @@ final class HealthIssueCoverageTest {
             entry("PENDING_RETRIES", "retries"),
             entry("ABSENT_FILTER", "filtered"),
             entry("LEFT_TOPIC", "left"),
+            entry("STARVED_LEVEL", "filtered"),
             entry("STAYS", "stays"),
             entry("LATE", "late"),
             entry("SHRINKS", "shrinks"),

@@ -26,6 +26,7 @@ import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.GroupTopicFigures;
 import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.LevelLag;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListClientsResponse;
 import io.argosy.proto.v1.ListDeadLettersRequest;
@@ -400,7 +401,14 @@ public final class UnhealthyCluster implements AutoCloseable {
                 groupWithSmallLag("down", orders -> orders.setAllFailSinceMillis(NOW_MILLIS - 60_000)),
                 groupWithSmallLag("fails", orders -> orders.setInFlight(5).setFailing(5)),
                 laggingGroup("fewer", moved).setDone(moved),
-                groupWithSmallLag("filtered", orders -> orders.setAbsentFilters(1)),
+                groupWithSmallLag(
+                        "filtered",
+                        orders -> orders.setAbsentFilters(1)
+                                .addLevels(LevelLag.newBuilder().setLag(4).setOldestUnreadMillis(NOW_MILLIS - 45_000))
+                                .addLevels(LevelLag.newBuilder()
+                                        .setLevel(1)
+                                        .setLag(1)
+                                        .setInFlight(1))),
                 laggingGroup("grows", moved).setDone(moved),
                 laggingGroup("late", 109).setInFlight(109),
                 laggingGroup("left", 5)

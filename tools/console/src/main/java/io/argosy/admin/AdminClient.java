@@ -9,6 +9,7 @@ import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.AdminCalls;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -29,6 +30,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -465,5 +467,10 @@ public final class AdminClient implements AutoCloseable {
         return describeEachReplica(group).stream()
                 .flatMap(said -> said.response().stream())
                 .toList();
+    }
+
+    /** Fails unless all the broker groups pass the check. */
+    public void requireSupported(FeatureLevelCheck check, Collection<Group> brokerGroups) {
+        brokerGroups.forEach(group -> CommandFailure.rejectIfPresent(check.problemIn(group.name(), forGroup(group))));
     }
 }

@@ -13,6 +13,7 @@ import io.argosy.admin.change.RecallDelayedMessage;
 import io.argosy.admin.change.RedriveDeadLetters;
 import io.argosy.admin.change.ResetGroupOffsets;
 import io.argosy.admin.change.SendMessage;
+import io.argosy.admin.change.SettingValueParser;
 import io.argosy.admin.change.TransferLeadership;
 import io.argosy.admin.change.UndoDeletion;
 import io.argosy.admin.format.Durations;
@@ -62,13 +63,14 @@ final class ChangeRequestDecoder {
             Function<ChangeRequestDecoder, ClusterChange> decode) {}
 
     private static final List<Operation> OPERATIONS = List.of(
-            new Operation("topic create", 1, "--queues --type", ChangeRequestDecoder::decodeCreateTopic),
-            new Operation("topic alter", 1, "--retention", ChangeRequestDecoder::decodeAlterTopic),
+            new Operation("topic create", 1, "--queues --type --ttl", ChangeRequestDecoder::decodeCreateTopic),
+            new Operation("topic alter", 1, "--retention --ttl --dedup-window", ChangeRequestDecoder::decodeAlterTopic),
             new Operation(
                     "topic undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.TOPIC)),
             new Operation(
                     "group undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.GROUP)),
             new Operation("produce", 1, "-m -k --message-group", ChangeRequestDecoder::decodeSend),
+            new Operation("group alter", 1, "--priority-factor --if-expired", ChangeRequestDecoder::decodeAlterGroup),
             new Operation("group pause", 1, "--for --reason", ChangeRequestDecoder::decodePause),
             new Operation("group resume", 1, "", ChangeRequestDecoder::decodeResume),
             new Operation(
@@ -141,16 +143,38 @@ final class ChangeRequestDecoder {
     }
 
     private ClusterChange decodeCreateTopic() {
-        CommandFailure.throwUsageErrorIf(
-                !textOption("--type").matches("|normal|fifo"), "--type must be normal or fifo");
-        TopicType type =
-                textOption("--type").equals("fifo") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_UNSPECIFIED;
+        TopicType type = switch (textOption("--type")) {
+            case "", "normal" -> TopicType.TOPIC_TYPE_UNSPECIFIED;
+            case "fifo" -> TopicType.TOPIC_TYPE_FIFO;
+            case "priority" -> TopicType.TOPIC_TYPE_PRIORITY;
+            default -> throw CommandFailure.usage("--type must be normal, fifo or priority");
+        };
+        long ttlMillis = option("--ttl").map(SettingValueParser::ttlMillis).orElse(0L);
         return new CreateTopic(
-                resourceName(), intOption("--queues"), null, null, WhenFull.WHEN_FULL_UNSPECIFIED, 0, type, false);
+                resourceName(),
+                intOption("--queues"),
+                null,
+                null,
+                WhenFull.WHEN_FULL_UNSPECIFIED,
+                0,
+                type,
+                ttlMillis,
+                0,
+                false);
     }
 
     private ClusterChange decodeAlterTopic() {
-        return AlterTopic.of(resourceName(), AlterTopicRequest.newBuilder(), "", durationOption("--retention"), false);
+        var settings = AlterTopicRequest.newBuilder();
+        option("--ttl").map(SettingValueParser::ttlMillis).ifPresent(settings::setTtlMillis);
+        option("--dedup-window").map(SettingValueParser::dedupWindowMillis).ifPresent(settings::setDedupWindowMillis);
+        return AlterTopic.of(resourceName(), settings, "", durationOption("--retention"), false);
+    }
+
+    private ClusterChange decodeAlterGroup() {
+        var settings = ConfigureGroupRequest.newBuilder()
+                .setIfExpired(SettingValueParser.ifExpired(textOption("--if-expired")));
+        Optional.ofNullable(intOption("--priority-factor")).ifPresent(settings::setPriorityFactor);
+        return configureGroupChange(settings);
     }
 
     private ClusterChange decodeUndelete(DeletedResource.Kind kind) {
@@ -161,8 +185,8 @@ final class ChangeRequestDecoder {
         CommandFailure.throwUsageErrorIf(!options.containsKey("-m"), "-m is required");
         Message.Builder message =
                 Message.builder(resourceName(), textOption("-m").getBytes(UTF_8));
-        Optional.ofNullable(options.get("-k")).ifPresent(message::keys);
-        Optional.ofNullable(options.get("--message-group")).ifPresent(message::messageGroup);
+        option("-k").ifPresent(message::keys);
+        option("--message-group").ifPresent(message::messageGroup);
         return new SendMessage(message.build(), Compression.NONE);
     }
 
@@ -216,6 +240,10 @@ final class ChangeRequestDecoder {
 
     private String resourceName() {
         return positionalArgs.get(0);
+    }
+
+    private Optional<String> option(String name) {
+        return Optional.ofNullable(options.get(name));
     }
 
     private String textOption(String option) {

@@ -14,11 +14,13 @@ import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -130,6 +132,22 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         } else {
             groups.creator.ensureGroupThenRun(request.group(), completion, serve);
         }
+    }
+
+    /** The queues of one topic that a member of a consumer group reads. */
+    public record Assignment(String topic, String member, BitSet queues) {}
+
+    /** Lists the assignments of a consumer group, sorted by topic and member. Any thread may call it. */
+    public CompletableFuture<List<Assignment>> assignments(String group) {
+        return CompletableFuture.supplyAsync(
+                () -> rebalancers.entrySet().stream()
+                        .filter(entry -> entry.getKey().group.equals(group))
+                        .flatMap(entry -> entry.getValue().queuesByMember().entrySet().stream()
+                                .map(member ->
+                                        new Assignment(entry.getKey().topic, member.getKey(), member.getValue())))
+                        .sorted(Comparator.comparing(Assignment::topic))
+                        .toList(),
+                this::runOnTimer);
     }
 
     private void serve(CallContext context, AssignmentRequest request, Completion<BitSet> completion) {

@@ -88,6 +88,13 @@ final class QueueRebalancer {
                 .count();
     }
 
+    /** Returns a copy of each member's queues, including those that it has yet to release. */
+    SortedMap<String, BitSet> queuesByMember() {
+        SortedMap<String, BitSet> queues = new TreeMap<>();
+        members.forEach((name, member) -> queues.put(name, (BitSet) member.possiblyOwnedQueues.clone()));
+        return queues;
+    }
+
     boolean hasMember(String member) {
         return members.containsKey(member);
     }

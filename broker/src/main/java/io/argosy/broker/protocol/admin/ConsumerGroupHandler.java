@@ -27,12 +27,14 @@ import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.GroupQueueInfo;
 import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.proto.v1.MemberQueues;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.grpc.Context;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -160,7 +162,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
         for (QueueView queue : found.get().queues()) {
-            response.addQueues(GroupQueueInfo.newBuilder()
+            GroupQueueInfo.Builder info = response.addQueuesBuilder()
                     .setTopic(topicName(queue.topicId()))
                     .setQueueId(queue.queueId())
                     .setMinOffset(dependencies.state().queues().minOffset(queue.topicId(), queue.queueId()))
@@ -172,8 +174,23 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                             new GroupQueueKey(request.getName(), queue.topicId(), queue.queueId())))
                     .setLastConsumedMillis(lastConsumedMillis(queue))
                     .setLag(queue.lag())
-                    .setDeletedUnread(queue.deletedUnreadCount()));
+                    .setDeletedUnread(queue.deletedUnreadCount());
+            if (dependencies
+                    .topics()
+                    .topic(queue.topicId())
+                    .filter(TopicView::isPriority)
+                    .isPresent()) {
+                long now = clock.millis();
+                info.setLevelAgeMillis(Math.max(
+                        0,
+                        now
+                                - new TopicAndGroupStatistics(dependencies)
+                                        .oldestMillis(queue)
+                                        .orElse(now)));
+            }
         }
+        response.addAllWarnings(warningsForOffsetConsumers(found.get()));
+        var assignments = dependencies.leader().assignmentCoordinator().assignments(request.getName());
         dependencies.consumeService().listOfflineFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
@@ -184,9 +201,38 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                         .setMessages(filter.messages())
                         .setMore(filter.truncated()));
             }
-            var unused = failing.thenAccept(
-                    messages -> call.respond(response.addAllFailing(messages).build()));
+            var unused = failing.thenAcceptBoth(assignments, (messages, members) -> {
+                members.forEach(member -> response.addMemberQueues(MemberQueues.newBuilder()
+                        .setClientId(member.member())
+                        .setTopic(member.topic())
+                        .addAllQueueIds(member.queues().stream().boxed().toList())));
+                call.respond(response.addAllFailing(messages).build());
+            });
         });
+    }
+
+    /** Names the topics whose priorities or times to live have no effect, because the group reads them by offset. */
+    private List<String> warningsForOffsetConsumers(GroupView group) {
+        SortedSet<String> names =
+                new TreeSet<>(dependencies.leader().remotingGroups().topics(group.name()));
+        group.queues().stream()
+                .filter(queue -> queue.pullOffset().isPresent())
+                .forEach(queue -> names.add(topicName(queue.topicId())));
+        List<String> warnings = new ArrayList<>();
+        names.stream()
+                .flatMap(name -> dependencies.topics().topic(name).stream())
+                .forEach(topic -> {
+                    String subject = "topic " + topic.name() + ": pull and remoting consumers ";
+                    if (topic.isPriority()) {
+                        warnings.add(subject
+                                + "do not get urgent messages first; use a gRPC or Argosy push or simple consumer");
+                    }
+                    if (topic.defaultTtlMillis() != 0) {
+                        warnings.add(
+                                subject + "also get expired messages; use a gRPC or Argosy push or simple consumer");
+                    }
+                });
+        return warnings;
     }
 
     private long lastConsumedMillis(QueueView queue) {

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Describes the messages that a consumer group keeps failing to process. For the first few, it also reads the ID and
- * keys from the log.
+ * Describes the messages that a consumer group keeps failing to process. For the first few, it also reads the ID, keys
+ * and message group from the log.
  */
 record FailingMessageReporter(
         QueueMessageSource messages, IntFunction<String> topicNameLookup, MessageRedactionPolicy redaction) {
@@ -66,6 +66,7 @@ record FailingMessageReporter(
             SystemProperties system = Message.parseFrom(stored.bytes()).getSystemProperties();
             return place.toBuilder()
                     .setMessageId(system.getMessageId())
+                    .setMessageGroup(system.getMessageGroup())
                     .addAllKeys(system.getKeysList())
                     .build();
         } catch (InvalidProtocolBufferException e) {

@@ -221,8 +221,6 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                                 ? toProto(own.waitsIfAllMessagesFail())
                                 : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
                 .setAckTimeoutMillis(own.ackTimeout().orElse(Duration.ZERO).toMillis())
-                .setPriorityFactor(own.effectivePriorityFactor())
-                .setIfExpired(ifExpired(own))
                 .setChangedMillis(own.changedMillis());
         own.start().ifPresent(start -> request.setStartsAtEnd(start == StartPosition.LATEST));
         return request.build();
@@ -249,6 +247,11 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
         own.pause()
                 .ifPresent(
                         pause -> info.setPausedUntilMillis(pause.untilMillis()).setPauseReason(pause.reason()));
-        return info.setOwn(toConfigureRequest(own)).build();
+        info.setOwn(toConfigureRequest(own));
+        if (state.features().isOn(Feature.MESSAGE_EXPIRY)) {
+            // At a lower level, the defaults would erase the values of another broker group.
+            info.getOwnBuilder().setPriorityFactor(info.getPriorityFactor()).setIfExpired(info.getIfExpired());
+        }
+        return info.build();
     }
 }

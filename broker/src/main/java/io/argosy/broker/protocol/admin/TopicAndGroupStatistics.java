@@ -9,6 +9,7 @@ import io.argosy.broker.state.group.TopicProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.LevelLag;
 import io.argosy.proto.v1.PendingRetries;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.proto.v1.TopicFigures;
@@ -72,7 +73,8 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                     .topics()
                     .topic(progress.topicId())
                     .ifPresent(topic -> figures.addTopics(topic.name())
-                            .addByTopic(groupTopicStats(name, topic, progress, reading)));
+                            .addByTopic(groupTopicStats(name, topic, progress, reading)
+                                    .addAllLevels(laggingLevels(topic, queues))));
         }
         if (reading.filter(GroupSubscriptions::hasInvalidFilter).isPresent()) {
             figures.addAllRefusedFilters(rejectedFilters(name));
@@ -87,7 +89,26 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .build();
     }
 
-    private GroupTopicFigures groupTopicStats(
+    private List<LevelLag> laggingLevels(TopicView topic, List<QueueView> queues) {
+        if (!topic.isPriority()) {
+            return List.of();
+        }
+        return queues.stream()
+                .filter(queue -> queue.topicId() == topic.topicId() && queue.lag() > 0)
+                .map(queue -> LevelLag.newBuilder()
+                        .setLevel(queue.queueId())
+                        .setLag(queue.lag())
+                        .setInFlight(queue.inFlight())
+                        .setOldestUnreadMillis(oldestMillis(queue).orElse(0))
+                        .build())
+                .toList();
+    }
+
+    OptionalLong oldestMillis(QueueView queue) {
+        return TopicProgress.oldestMillis(queue, dependencies.state().queues()::storeTimeMillisAt);
+    }
+
+    private GroupTopicFigures.Builder groupTopicStats(
             String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
         Optional<BackoffStatus> waiting =
                 dependencies.consumeService().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
@@ -108,8 +129,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .setAbsentFilters(
                         progress.lag() > progress.inFlight()
                                 ? dependencies.consumeService().countOfflineFilters(group, topic)
-                                : 0)
-                .build();
+                                : 0);
     }
 
     /** Returns whether the topic is the retry topic of connected push consumers, whose recorded subscriptions omit it. */

@@ -1,10 +1,12 @@
 package io.argosy.broker.protocol.remoting;
 
 import io.argosy.broker.api.UnsupportedFeatures;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 import java.util.Map;
+import java.util.OptionalInt;
 
 /**
  * Reads the attributes that RocketMQ's admin tools send for a topic or consumer group, and rejects those that would have
@@ -17,8 +19,7 @@ final class AdminAttributeParser {
     private static final Map<String, String> FIXED_TOPIC_ATTRIBUTES = Map.of(
             "cleanup.policy", "DELETE", "queue.type", "SimpleCQ", "reserve.time", "-1", "lite.topic.expiration", "-1");
 
-    private static final Map<String, String> FIXED_GROUP_ATTRIBUTES =
-            Map.of("priority.factor", "0", "lite.bind.topic", "");
+    private static final Map<String, String> FIXED_GROUP_ATTRIBUTES = Map.of("lite.bind.topic", "");
 
     private AdminAttributeParser() {}
 
@@ -58,13 +59,25 @@ final class AdminAttributeParser {
     }
 
     /**
-     * Checks the attributes of a consumer group.
+     * Returns the priority factor that the attributes of a consumer group specify, if any.
      *
      * @throws RejectedException if any attribute is unsupported
      */
-    static void validateGroupAttributes(Map<String, String> attributes) {
-        attributes.forEach(
-                (key, value) -> requireFixedValue(Attribute.parse(key + '=' + value), FIXED_GROUP_ATTRIBUTES));
+    static OptionalInt priorityFactor(Map<String, String> attributes) {
+        OptionalInt factor = OptionalInt.empty();
+        for (Map.Entry<String, String> entry : attributes.entrySet()) {
+            Attribute attribute = Attribute.parse(entry.getKey() + '=' + entry.getValue());
+            if (!attribute.name.equals("priority.factor")) {
+                requireFixedValue(attribute, FIXED_GROUP_ATTRIBUTES);
+            } else if (attribute.isRemoval()) {
+                factor = OptionalInt.of(ConsumerGroupSettings.PRIORITY_FACTOR_STRICT);
+            } else if (attribute.value.matches("[0-9]{1,2}|100")) {
+                factor = OptionalInt.of(Integer.parseInt(attribute.value));
+            } else {
+                throw attribute.rejection("use a whole number from 0 to 100");
+            }
+        }
+        return factor;
     }
 
     private static TopicType parseTopicType(Attribute attribute) {
@@ -72,9 +85,10 @@ final class AdminAttributeParser {
             case "FIFO" -> TopicType.TOPIC_TYPE_FIFO;
             // A normal topic also accepts delayed and transactional messages.
             case "NORMAL", "DELAY", "TRANSACTION", "MIXED", "UNSPECIFIED" -> TopicType.TOPIC_TYPE_NORMAL;
-            case "PRIORITY" -> throw attribute.rejection(UnsupportedFeatures.PRIORITIES);
+            case "PRIORITY" -> TopicType.TOPIC_TYPE_PRIORITY;
             case "LITE" -> throw attribute.rejection(UnsupportedFeatures.LITE_TOPICS);
-            default -> throw attribute.rejection("the type is unknown; use NORMAL, FIFO, DELAY or TRANSACTION");
+            default ->
+                throw attribute.rejection("the type is unknown; use NORMAL, FIFO, PRIORITY, DELAY or TRANSACTION");
         };
     }
 
@@ -91,7 +105,6 @@ final class AdminAttributeParser {
                 "compacted topics are not supported; use DELETE, and keep the latest value of each key in a database";
             case "queue.type" -> "all queues accept single messages and batches; omit the attribute";
             case "reserve.time" -> "set the retention period with 'argosy topic alter --retention' instead";
-            case "priority.factor" -> UnsupportedFeatures.PRIORITIES;
             default ->
                 name.startsWith("lite.")
                         ? UnsupportedFeatures.LITE_TOPICS

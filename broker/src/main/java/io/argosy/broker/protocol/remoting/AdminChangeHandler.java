@@ -111,8 +111,6 @@ record AdminChangeHandler(
     /** RocketMQ's admin tools always send all settings, not only the changed ones. */
     void createOrConfigureGroup(RemotingRequest request) {
         RemotingJson settings = request.body();
-        AdminAttributeParser.validateGroupAttributes(
-                settings.getObject("attributes").toStringMap());
         int retries = (int) settings.getLong("retryMaxTimes");
         if (settings.text("retryQueueNums").isPresent() && settings.getLong("retryQueueNums") < 1) {
             throw invalidRequestError(
@@ -124,6 +122,8 @@ record AdminChangeHandler(
                 .setAttempts(retries == DEFAULT_RETRIES ? 0 : retries + 1)
                 .setPauseMillis(isPaused ? INDEFINITE_PAUSE_MILLIS : 0)
                 .setPauseReason(isPaused ? "mqadmin updateSubGroup" : "");
+        AdminAttributeParser.priorityFactor(settings.getObject("attributes").toStringMap())
+                .ifPresent(group::setPriorityFactor);
         RetryPolicyParser.delays(settings.getObject("groupRetryPolicy")).ifPresent(group::setDelays);
         var method = AdminGrpc.getConfigureGroupMethod();
         submitChange(request, method, group.setCreate(true).build(), ADMIN_CODE_ALREADY_EXISTS, created -> {

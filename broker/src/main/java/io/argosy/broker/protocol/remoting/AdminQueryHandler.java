@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.MessageLite;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
@@ -13,7 +14,6 @@ import io.argosy.proto.v1.ListTopicsResponse;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.QueueInfo;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;
@@ -34,14 +34,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
  * Handles the queries of {@code mqadmin} and the dashboard about topics and consumer groups. It calls the admin
  * service, which checks the user's permissions.
  */
-record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLookup, InstantSource clock) {
+record AdminQueryHandler(
+        RouteSource routes, Function<String, ConsumerGroupSettings> groupSettings, InstantSource clock) {
 
     /** The name of the RocketMQ topic attribute that holds the topic's type, such as FIFO. */
     static final String TYPE_ATTRIBUTE = "message.type";
@@ -80,6 +80,11 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
 
     /** RocketMQ's dashboard sends all these settings back when a user changes one. */
     private static String topicSettingsJson(TopicInfo topic) {
+        String type = switch (topic.getType()) {
+            case TOPIC_TYPE_NORMAL, TOPIC_TYPE_UNSPECIFIED, UNRECOGNIZED -> "NORMAL";
+            case TOPIC_TYPE_FIFO -> "FIFO";
+            case TOPIC_TYPE_PRIORITY -> "PRIORITY";
+        };
         int permission = switch (topic.getPermission()) {
             case TOPIC_PERMISSION_NONE -> 0;
             case TOPIC_PERMISSION_WRITE -> 2;
@@ -87,7 +92,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
             case TOPIC_PERMISSION_READ_WRITE, TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 6;
         };
         return "{\"attributes\":{" + RemotingJson.quoted(TYPE_ATTRIBUTE) + ':'
-                + RemotingJson.quoted(topic.getType() == TopicType.TOPIC_TYPE_FIFO ? "FIFO" : "NORMAL")
+                + RemotingJson.quoted(type)
                 + "},\"order\":false,\"perm\":" + permission + ",\"readQueueNums\":" + topic.getQueueCount()
                 + ",\"topicFilterType\":\"SINGLE_TAG\",\"topicName\":" + RemotingJson.quoted(topic.getName())
                 + ",\"topicSysFlag\":0,\"writeQueueNums\":" + topic.getQueueCount() + '}';
@@ -125,7 +130,11 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
                     groups.getPausedList().stream().map(PausedGroup::getName).collect(Collectors.toSet());
             Function<String, String> entry = name -> RemotingJson.quoted(name)
                     + ':'
-                    + groupSettingsJson(name, maxAttemptsLookup.applyAsInt(name), paused.contains(name));
+                    + groupSettingsJson(
+                            name,
+                            groupSettings.apply(name).effectiveDeliveryAttempts(),
+                            groupSettings.apply(name).effectivePriorityFactor(),
+                            paused.contains(name));
             String table = RemotingJson.join(groups.getGroupsList(), entry);
             request.respondOk("{\"dataVersion\":" + DATA_VERSION_JSON + ",\"subscriptionGroupTable\":{" + table + "}}");
         });
@@ -138,13 +147,20 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
             var settings = group.getSettings();
             int attemptsMax =
                     group.hasSettings() ? settings.getAttempts() : ClientSettingsPolicy.DEFAULT.deliveryAttempts();
-            request.respondOk(groupSettingsJson(name, attemptsMax, settings.getPausedUntilMillis() > clock.millis()));
+            int factor = settings.hasPriorityFactor()
+                    ? settings.getPriorityFactor()
+                    : ConsumerGroupSettings.PRIORITY_FACTOR_STRICT;
+            request.respondOk(
+                    groupSettingsJson(name, attemptsMax, factor, settings.getPausedUntilMillis() > clock.millis()));
         });
     }
 
     /** RocketMQ's dashboard sends all these settings back when a user changes one. */
-    private static String groupSettingsJson(String name, int attempts, boolean isPaused) {
-        return "{\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
+    private static String groupSettingsJson(String name, int attempts, int priorityFactor, boolean isPaused) {
+        String attributes = priorityFactor == ConsumerGroupSettings.PRIORITY_FACTOR_STRICT
+                ? ""
+                : "\"attributes\":{\"priority.factor\":\"" + priorityFactor + "\"},";
+        return "{" + attributes + "\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
                 + ",\"consumeFromMinEnable\":true,\"groupName\":" + RemotingJson.quoted(name)
                 + ",\"notifyConsumerIdsChangedEnable\":true,\"retryMaxTimes\":" + (attempts - 1)
                 + ",\"retryQueueNums\":1,\"whichBrokerWhenConsumeSlowly\":1}";

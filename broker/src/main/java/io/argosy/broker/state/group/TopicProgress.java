@@ -47,11 +47,16 @@ public record TopicProgress(
             inFlight += queue.inFlight();
             done += queue.endOffset() - queue.lag();
             deletedUnread += queue.deletedUnreadCount();
-            if (queue.lag() > 0) {
-                oldestMillis = earlier(oldestMillis, times.storeMillisAt(topicId, queue.queueId(), queue.baseOffset()));
-            }
+            oldestMillis = earlier(oldestMillis, oldestMillis(queue, times));
         }
         return new TopicProgress(topicId, lag, oldestMillis, inFlight, done, deletedUnread);
+    }
+
+    /** Returns the store time of the oldest unacknowledged message in a queue; empty if there is none. */
+    public static OptionalLong oldestMillis(QueueView queue, StoreTimes times) {
+        return queue.lag() > 0
+                ? times.storeMillisAt(queue.topicId(), queue.queueId(), queue.baseOffset())
+                : OptionalLong.empty();
     }
 
     /** Returns the earlier of two optional times; empty only if both are empty. */

@@ -252,7 +252,6 @@ class OperatorChangesTest {
     @Test
     void unsupportedTopicAttributesAreRejectedBeforeAnyChange() throws IOException {
         Map<String, String> advice = Map.of(
-                "+message.type=PRIORITY", "a topic for each priority",
                 "+message.type=LITE", "tags",
                 "+message.type=FIFI", "NORMAL, FIFO",
                 "+message.type=fifo", "NORMAL, FIFO",
@@ -289,7 +288,7 @@ class OperatorChangesTest {
 
     @Test
     void groupUpdateRejectsUnsupportedAttributesButAcceptsMqadminDefaults() throws IOException {
-        for (String name : List.of("+priority.factor", "+lite.bind.topic", "lite.bind.topic", "+other")) {
+        for (String name : List.of("+lite.bind.topic", "lite.bind.topic", "+other")) {
             RemotingFrame response = updateGroup("\"attributes\":{\"" + name + "\":\"50\"}");
 
             assertThat(response.code()).as(name).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
@@ -302,6 +301,24 @@ class OperatorChangesTest {
         updateGroup("\"attributes\":{\"-priority.factor\":\"\"}");
 
         assertThat(configureRequests).hasSize(2);
+    }
+
+    @Test
+    void priorityTypeAndFactorAreAppliedAndAnUpdateWithoutAttributesKeepsTheFactor() throws IOException {
+        updateTopic("+message.type=PRIORITY");
+        for (String factor : List.of("-1", "101", "half", "")) {
+            assertThat(updateGroup("\"attributes\":{\"+priority.factor\":\"" + factor + "\"}")
+                            .remark())
+                    .contains("from 0 to 100");
+        }
+        updateGroup("\"attributes\":{\"+priority.factor\":\"0\"}");
+        updateGroup("\"attributes\":{}");
+        updateGroup("\"attributes\":{\"-priority.factor\":\"\"}");
+
+        assertThat(createdTopicTypes).containsExactly(TopicType.TOPIC_TYPE_PRIORITY);
+        assertThat(configureRequests)
+                .map(request -> request.hasPriorityFactor() ? request.getPriorityFactor() : -1)
+                .containsExactly(0, -1, 100);
     }
 
     @Test

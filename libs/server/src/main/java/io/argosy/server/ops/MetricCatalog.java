@@ -181,6 +181,12 @@ public final class MetricCatalog {
                     "group",
                     "topic"),
             gauge(
+                    "argosy_group_level_lag_seconds",
+                    "Age of the oldest unacknowledged message at one level of a priority topic",
+                    "group",
+                    "topic",
+                    "level"),
+            gauge(
                     "argosy_group_inflight",
                     "Messages delivered to the consumer group and not acknowledged yet",
                     "group",

@@ -112,7 +112,11 @@ public final class RouteAndHeartbeatHandler {
                         .setPermission(Permission.READ_WRITE)
                         .setBroker(Broker.newBuilder().setName("refused").setEndpoints(request.getEndpoints()))
                         .addAllAcceptMessageTypes(List.of(
-                                MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION)))
+                                MessageType.NORMAL,
+                                MessageType.FIFO,
+                                MessageType.DELAY,
+                                MessageType.TRANSACTION,
+                                MessageType.PRIORITY)))
                 .build();
     }
 

@@ -125,6 +125,9 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
             Map<String, String> markOfGroup = handOverMarksByGroup(groups);
+            connection.printNote(
+                    "note: messages with a time to live keep their deadlines. Those that have expired since"
+                            + " the restored time are dead-lettered or discarded instead of delivered");
             if (!dryRun) {
                 confirmation.requireConfirmed(
                         "the replicas at " + String.join(", ", addresses), () -> confirmationText(groups));

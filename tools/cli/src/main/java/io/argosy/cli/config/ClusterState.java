@@ -7,7 +7,9 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.GroupSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DescribeCallerRequest;
@@ -46,6 +48,7 @@ final class ClusterState {
 
         private static final TopicInfo DEFAULTS = TopicInfo.newBuilder()
                 .setType(TopicType.TOPIC_TYPE_NORMAL)
+                .setDedupWindowMillis(FeatureLevelCheck.DEDUP_WINDOW_DEFAULT.toMillis())
                 .setWhenFull(WhenFull.WHEN_FULL_DELETE_OLDEST)
                 .setPermission(TopicPermission.TOPIC_PERMISSION_READ_WRITE)
                 .build();
@@ -65,10 +68,9 @@ final class ClusterState {
                     .toList();
         }
 
-        int queueCount() {
-            return byBrokerGroup.values().stream()
-                    .mapToInt(TopicInfo::getQueueCount)
-                    .sum();
+        /** See {@link TopicChangePlanner#queueCount}. */
+        int queueCount(TopicType newType) {
+            return TopicChangePlanner.queueCount(newType, byBrokerGroup.values());
         }
 
         /**

@@ -11,6 +11,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.IfExpired;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.User;
@@ -80,7 +81,8 @@ final class ConfigSchema {
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUE_COUNT_SETTING = Setting.optional(
             "queues",
             ValueType.integerInRange(TopicLimits.QUEUES_MIN, Integer.MAX_VALUE),
-            topic -> Optional.of(topic.queueCount()).filter(count -> count > 0),
+            topic -> Optional.of(topic.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED))
+                    .filter(count -> count > 0),
             AlterTopicRequest.Builder::setQueueCount);
 
     /**
@@ -141,7 +143,21 @@ final class ConfigSchema {
                             "permission",
                             ValueType.oneOf(TopicPermission.class, "TOPIC_PERMISSION_"),
                             topic -> topic.settings().getPermission(),
-                            AlterTopicRequest.Builder::setPermission)));
+                            AlterTopicRequest.Builder::setPermission),
+                    Setting.requiringFeature(
+                            Feature.MESSAGE_EXPIRY,
+                            Setting.of(
+                                    "ttl",
+                                    ValueType.durationOrNone(TopicLimits.TTL_MAX),
+                                    topic -> topic.settings().getTtlMillis(),
+                                    AlterTopicRequest.Builder::setTtlMillis)),
+                    Setting.requiringFeature(
+                            Feature.CHOSEN_MESSAGE_IDS,
+                            Setting.of(
+                                    "dedup-window",
+                                    ValueType.duration(TopicLimits.DEDUP_WINDOW_MIN, TopicLimits.DEDUP_WINDOW_MAX),
+                                    topic -> topic.settings().getDedupWindowMillis(),
+                                    AlterTopicRequest.Builder::setDedupWindowMillis))));
 
     /** A consumer group's current settings are represented by the request that would set them. */
     static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(
@@ -189,7 +205,25 @@ final class ConfigSchema {
                                             ConsumerGroupSettings.ACK_TIMEOUT_MIN,
                                             ConsumerGroupSettings.ACK_TIMEOUT_MAX),
                                     ConfigureGroupRequest::getAckTimeoutMillis,
-                                    ConfigureGroupRequest.Builder::setAckTimeoutMillis))));
+                                    ConfigureGroupRequest.Builder::setAckTimeoutMillis)),
+                    Setting.requiringFeature(
+                            Feature.PRIORITY_TOPICS,
+                            Setting.of(
+                                    "priority-factor",
+                                    ValueType.integerInRange(0, ConsumerGroupSettings.PRIORITY_FACTOR_STRICT),
+                                    group -> group.hasPriorityFactor()
+                                            ? group.getPriorityFactor()
+                                            : ConsumerGroupSettings.PRIORITY_FACTOR_STRICT,
+                                    ConfigureGroupRequest.Builder::setPriorityFactor)),
+                    Setting.requiringFeature(
+                            Feature.MESSAGE_EXPIRY,
+                            Setting.of(
+                                    "if-expired",
+                                    ValueType.oneOf(IfExpired.class, "IF_EXPIRED_"),
+                                    group -> group.getIfExpired() == IfExpired.IF_EXPIRED_UNSPECIFIED
+                                            ? IfExpired.IF_EXPIRED_DEAD_LETTER
+                                            : group.getIfExpired(),
+                                    ConfigureGroupRequest.Builder::setIfExpired))));
 
     /**
      * The file that holds a user's secret. This setting is never exported. Its setter does nothing, because

@@ -10,6 +10,7 @@ import static io.argosy.cli.config.ConfigSchema.TOPIC_TYPE_SETTING;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.config.ClusterState.TopicState;
 import io.argosy.cli.config.DesiredConfig.Resource;
@@ -152,10 +153,21 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
 
     private Optional<String> findProblem(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
+        TopicType type = desired.get(TOPIC_TYPE_SETTING)
+                .map(Setting.Value::value)
+                .orElse(current.settings().getType());
+        Optional<Integer> queues = desired.get(QUEUE_COUNT_SETTING).map(Setting.Value::value);
+        if (type == TopicType.TOPIC_TYPE_PRIORITY && current.settings().getType() != type) {
+            plan.requireFeatureLevel(
+                    desired.location() + ": topic " + desired.name() + ": type priority",
+                    Feature.PRIORITY_TOPICS.level());
+            if (hosts.size() > 1 && queues.isEmpty()) {
+                return Optional.of(TopicChangePlanner.SAME_LEVELS_REASON + ": specify queues");
+            }
+        }
         return brokerGroupsProblem(desired, current, hosts)
-                .or(() -> expansionProblem(desired, current, hosts))
-                .or(() -> desired.get(QUEUE_COUNT_SETTING)
-                        .flatMap(queues -> queueCountError(queues.value(), current, hosts)));
+                .or(() -> expansionProblem(type, current, hosts))
+                .or(() -> queues.flatMap(count -> queueCountError(count, type, current, hosts)));
     }
 
     private Optional<String> brokerGroupsProblem(
@@ -177,15 +189,17 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                         + ", but the broker groups that accept topics are " + available);
     }
 
-    private static Optional<String> expansionProblem(
-            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
+    private static Optional<String> expansionProblem(TopicType type, TopicState current, List<String> hosts) {
         List<String> added = current.brokerGroupsWithoutTopic(hosts);
-        TopicType type = desired.get(TOPIC_TYPE_SETTING)
-                .map(Setting.Value::value)
-                .orElse(current.settings().getType());
         boolean changesFifo = !added.isEmpty() || type != current.settings().getType();
         if (type == TopicType.TOPIC_TYPE_FIFO && hosts.size() > 1 && changesFifo) {
             return Optional.of("a topic of type fifo " + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
+        }
+        boolean changesLevels = (type == TopicType.TOPIC_TYPE_PRIORITY)
+                != (current.settings().getType() == TopicType.TOPIC_TYPE_PRIORITY);
+        if (current.exists() && !added.isEmpty() && changesLevels) {
+            return Optional.of(
+                    "the type cannot change to or from priority while broker groups are added; apply one change at a time");
         }
         return current.exists() && !added.isEmpty()
                 ? TopicBrokerGroupSpreader.reasonNotToSpread(
@@ -193,11 +207,15 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 : Optional.empty();
     }
 
-    private static Optional<String> queueCountError(int queues, TopicState current, List<String> hosts) {
-        int min = current.queueCount() + current.brokerGroupsWithoutTopic(hosts).size();
+    private static Optional<String> queueCountError(
+            int queues, TopicType type, TopicState current, List<String> hosts) {
+        int min = current.queueCount(type)
+                + (type == TopicType.TOPIC_TYPE_PRIORITY
+                        ? 0
+                        : current.brokerGroupsWithoutTopic(hosts).size());
         if (queues < min) {
             return Optional.of("queues must be at least " + min + ", not " + queues + ", because "
-                    + (queues < current.queueCount()
+                    + (queues < current.queueCount(type)
                             ? "queues cannot be removed"
                             : "each broker group needs at least one queue"));
         }

@@ -12,7 +12,7 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.proto.v1.SpreadTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.wire.route.TopicPlacementPolicy;
+import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +60,8 @@ record TopicUpdate(
         if (!oldState.exists()) {
             List<String> order = BrokerGroupChooser.names(BrokerGroupChooser.candidatesForTopic(
                     desiredTopic.name(), cluster.brokerGroups(hostingBrokerGroups)));
-            List<Integer> shares = TopicPlacementPolicy.divideQueues(request.getQueueCount(), order.size());
+            List<Integer> shares =
+                    TopicChangePlanner.initialQueueCounts(request.getType(), request.getQueueCount(), order.size());
             for (int i = 0; i < order.size(); i++) {
                 effects.put(
                         order.get(i),
@@ -127,11 +128,11 @@ record TopicUpdate(
     /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
     private OptionalInt addedQueues() {
         int queues = buildAlterRequest(oldState).getQueueCount();
-        return queues == 0
+        return queues == 0 || oldState.settings().getType() == TopicType.TOPIC_TYPE_PRIORITY
                 ? OptionalInt.empty()
                 : OptionalInt.of(Math.min(
                         queues / hostingBrokerGroups.size(),
-                        (queues - oldState.queueCount())
+                        (queues - oldState.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED))
                                 / oldState.brokerGroupsWithoutTopic(hostingBrokerGroups)
                                         .size()));
     }
@@ -139,6 +140,10 @@ record TopicUpdate(
     private AlterTopicRequest buildAlterRequest(TopicState current) {
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(desiredTopic.name());
         desiredTopic.changedValues(current).forEach(value -> value.applyTo(request));
+        if (current.queueCount(request.getType()) != current.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED)) {
+            // The number of queues has another meaning with the new type, even if it is unchanged.
+            desiredTopic.get(ConfigSchema.QUEUE_COUNT_SETTING).ifPresent(queues -> queues.applyTo(request));
+        }
         return request.build();
     }
 
@@ -160,6 +165,8 @@ record TopicUpdate(
                         settings.getWhenFull(),
                         settings.getReserveBytes(),
                         settings.getType(),
+                        settings.getTtlMillis(),
+                        settings.getDedupWindowMillis(),
                         true),
                 hostingBrokerGroups);
     }

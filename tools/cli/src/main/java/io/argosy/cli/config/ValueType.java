@@ -124,6 +124,15 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 millis -> TextNode.valueOf(millis == 0 ? DEFAULT_KEYWORD : Durations.format(millis)));
     }
 
+    /** Returns the type of a positive duration, stored in milliseconds. The word "none" is stored as 0. */
+    static ValueType<Long> durationOrNone(Duration max) {
+        return scalar(
+                text -> text.equalsIgnoreCase("none")
+                        ? 0L
+                        : parseDuration(text, Duration.ofMillis(1), max, ", or none"),
+                millis -> TextNode.valueOf(millis == 0 ? "none" : Durations.format(millis)));
+    }
+
     /** Returns the type of a list of durations in milliseconds. "default" is stored as an empty list. */
     static ValueType<List<Long>> durationsOrDefault(int countMax, Duration max) {
         return new ValueType<>(

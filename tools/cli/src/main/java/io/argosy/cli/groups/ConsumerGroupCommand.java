@@ -78,6 +78,9 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     + String.join(newline, notes(group))
                     + newline
                     + TerminalTable.render(DescribeGroup.OFFSET_FIELDS, group.queues());
+            if (!group.members().isEmpty()) {
+                text += newline + TerminalTable.render(DescribeGroup.MEMBER_FIELDS, group.members());
+            }
             return group.failingMessages().isEmpty()
                     ? text
                     : text + newline
@@ -112,6 +115,10 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     .ifPresent(retries -> notes.add("pending retries of remoting consumers: " + retries.messages()
                             + ", due now: " + retries.dueCount()));
             group.failures().forEach(failure -> notes.add(formatPendingRetriesNote(failure.failure())));
+            group.expired()
+                    .forEach(count -> notes.add("topic " + count.getTopic() + ": expired messages: "
+                            + count.getDeadLettered() + " dead-lettered, " + count.getDiscarded() + " discarded"));
+            group.warnings().forEach(warning -> notes.add("!! " + ControlCharEscaper.escape(warning)));
             return notes;
         }
 

@@ -3,6 +3,7 @@ package io.argosy.cli.groups;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.ConfigureGroup;
+import io.argosy.admin.change.SettingValueParser;
 import io.argosy.admin.format.Durations;
 import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.proto.v1.ConfigureGroupRequest;
@@ -103,6 +104,21 @@ final class GroupSettingsCommands {
                                 + " topics)")
         private @Nullable String ackTimeout;
 
+        @Option(
+                names = "--priority-factor",
+                paramLabel = "PERCENT",
+                description = "Percentage of receives from a priority topic that take the most urgent messages, from 0"
+                        + " to 100 (default: 100). The other receives start at each level in turn, so that low levels"
+                        + " are not starved")
+        private @Nullable Integer priorityFactor;
+
+        @Option(
+                names = "--if-expired",
+                paramLabel = "ACTION",
+                description =
+                        "What happens to a message whose time to live has ended: dead-letter (default) or discard")
+        private @Nullable String ifExpired;
+
         ConfigureGroupRequest.Builder buildRequest() {
             ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder();
             if (attempts != null) {
@@ -132,6 +148,8 @@ final class GroupSettingsCommands {
                 request.setIfAllFail(ALL_DELIVERIES_FAIL_POLICIES.getOrDefault(
                         allDeliveriesFailPolicy, IfAllFail.IF_ALL_FAIL_UNSPECIFIED));
             }
+            Optional.ofNullable(priorityFactor).ifPresent(request::setPriorityFactor);
+            Optional.ofNullable(ifExpired).map(SettingValueParser::ifExpired).ifPresent(request::setIfExpired);
             if (ackTimeout != null) {
                 request.setAckTimeoutMillis(ackTimeoutMillis(ackTimeout));
             }
@@ -185,7 +203,8 @@ final class GroupSettingsCommands {
             ConfigureGroupRequest.Builder request = settings.buildRequest();
             CommandFailure.throwUsageErrorIf(
                     request.build().equals(ConfigureGroupRequest.getDefaultInstance()),
-                    "nothing to change: specify --attempts, --delays, --from, --keep-filters, --if-all-fail or --ack-timeout");
+                    "nothing to change: specify --attempts, --delays, --from, --keep-filters, --if-all-fail,"
+                            + " --ack-timeout, --priority-factor or --if-expired");
             return request;
         }
     }

@@ -57,6 +57,12 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
         appendLine(text, message.getSystemProperties().getMessageId() + keys);
         appendLine(
                 text, "sent " + content.bornAt() + " by " + content.bornHost().orElse("") + trace);
+        if (result.history().getExpiresMillis() != 0) {
+            appendLine(
+                    text,
+                    "time to live until "
+                            + MessageTraceFormat.formatTime(result.history().getExpiresMillis()));
+        }
         appendLine(text, "");
         result.history()
                 .getEventsList()

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy topic alter}: changes a topic's retention, queue count, type, permission, full-log policy or reserve. */
+/** {@code argosy topic alter}: changes the settings of a topic. */
 @Command(
         name = "alter",
         description = {
@@ -57,7 +57,9 @@ final class AlterTopicCommand extends ClusterChangeCommand {
             paramLabel = "TYPE",
             converter = TopicOptionConverters.TypeConverter.class,
             completionCandidates = TopicOptionConverters.TypeCompletions.class,
-            description = "Topic type: normal, or fifo for ordered delivery within each message group")
+            description = "Topic type: normal, fifo for ordered delivery within each message group, or"
+                    + " priority to deliver urgent messages first. For a priority topic, --queues is the number of"
+                    + " levels, at most 256")
     private TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
 
     @Option(
@@ -74,6 +76,9 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     @Mixin
     private final ReserveOption reserve = new ReserveOption();
 
+    @Mixin
+    private final MessagePolicyOptions messages = new MessagePolicyOptions();
+
     @Override
     protected ClusterChange change() {
         var settings = AlterTopicRequest.newBuilder()
@@ -81,6 +86,8 @@ final class AlterTopicCommand extends ClusterChangeCommand {
                 .setType(type)
                 .setPermission(permission);
         reserve.bytes().ifPresent(settings::setReserveBytes);
+        messages.ttlMillis().ifPresent(settings::setTtlMillis);
+        messages.dedupWindowMillis().ifPresent(settings::setDedupWindowMillis);
         return AlterTopic.of(name, settings, queues, retention, immediately);
     }
 }

@@ -6,6 +6,7 @@ import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -58,7 +59,10 @@ public final class TopicBrokerGroupSpreader {
             List<Group> targets,
             OptionalInt queues) {
         SpreadTopicRequest request = buildRequest(admin, fanOut, topic, hosts, queues);
-        CommandFailure.rejectIfPresent(reasonNotToSpread(request.getLike()));
+        TopicInfo like = request.getLike();
+        CommandFailure.rejectIfPresent(reasonNotToSpread(like));
+        admin.requireSupported(
+                FeatureLevelCheck.ofTopic(like.getType(), like.getTtlMillis(), like.getDedupWindowMillis()), targets);
         return send(admin, fanOut, request, targets);
     }
 
@@ -89,6 +93,12 @@ public final class TopicBrokerGroupSpreader {
                 known.newestSettings().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts())));
         if (known.results().stream().anyMatch(part -> part.response().getType() == TopicType.TOPIC_TYPE_FIFO)) {
             template.setType(TopicType.TOPIC_TYPE_FIFO); // The type is not synchronized between broker groups.
+        } else if (known.isPriority()) {
+            CommandFailure.rejectIfPresent(
+                    template.getQueueCount() != known.totalQueueCount(),
+                    TopicChangePlanner.SAME_LEVELS_REASON + ", which is " + known.totalQueueCount() + " for topic "
+                            + topic);
+            template.setType(TopicType.TOPIC_TYPE_PRIORITY);
         }
         return SpreadTopicRequest.newBuilder()
                 .setName(topic)

@@ -11,8 +11,10 @@ import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,7 +41,10 @@ public final class TopicCommand extends ParentCommand {
             name = "create",
             description = "Creates a topic. By default, one broker group hosts all queues of the topic. To use"
                     + " several broker groups, pass --groups or --broker-group.",
-            footer = {"argosy topic create orders --queues 8 --retention 7d", "argosy topic create payments --type fifo"
+            footer = {
+                "argosy topic create orders --queues 8 --retention 7d",
+                "argosy topic create payments --type fifo",
+                "argosy topic create jobs --type priority --queues 3 --ttl 1h"
             })
     static final class Create extends ClusterChangeCommand {
         @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
@@ -75,12 +80,17 @@ public final class TopicCommand extends ParentCommand {
         @Mixin
         private final ReserveOption reserve = new ReserveOption();
 
+        @Mixin
+        private final MessagePolicyOptions messages = new MessagePolicyOptions();
+
         @Option(
                 names = "--type",
                 paramLabel = "TYPE",
                 converter = TopicOptionConverters.TypeConverter.class,
                 completionCandidates = TopicOptionConverters.TypeCompletions.class,
-                description = "Topic type: normal (default), or fifo for ordered delivery within each message group")
+                description = "Topic type: normal (default), fifo for ordered delivery within each message group, or"
+                        + " priority to deliver urgent messages first. For a priority topic, --queues is the number of"
+                        + " levels, at most 256")
         private TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
 
         @Option(
@@ -98,6 +108,8 @@ public final class TopicCommand extends ParentCommand {
                     whenFull.policy(),
                     reserve.bytes().orElse(0L),
                     type,
+                    messages.ttlMillis().orElse(0L),
+                    messages.dedupWindowMillis().orElse(0L),
                     ifNotExists);
         }
     }
@@ -116,6 +128,12 @@ public final class TopicCommand extends ParentCommand {
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             var found = new DescribeTopic(name).run(admin, fanOut);
+            if (found.topic().isPriority()
+                    && Set.copyOf(found.topic().queueCounts()).size() > 1) {
+                connection.printNote("warning: " + TopicChangePlanner.SAME_LEVELS_REASON
+                        + ": run 'argosy topic alter' with --queues "
+                        + found.topic().totalQueueCount());
+            }
             connection.printResult(
                     found,
                     () -> TerminalTable.render(ListTopics.FIELDS, found.topic().rows())

@@ -1,5 +1,6 @@
 package io.argosy.cli.topics;
 
+import io.argosy.broker.api.UnsupportedFeatures;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import java.util.ArrayList;
@@ -62,6 +63,9 @@ final class TopicOptionConverters {
                 throw new TypeConversionException(
                         "'" + text
                                 + "' is not a topic type in Argosy; use type normal, which accepts delayed and transactional messages");
+            }
+            if (text.equalsIgnoreCase("lite")) {
+                throw new TypeConversionException(UnsupportedFeatures.LITE_TOPICS);
             }
             return parse(TopicType.values(), TYPE_PREFIX, text);
         }

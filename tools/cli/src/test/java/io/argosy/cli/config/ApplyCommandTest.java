@@ -122,6 +122,8 @@ final class ApplyCommandTest {
                     when-full: delete-oldest
                     reserve: none
                     permission: read
+                    ttl: none
+                    dedup-window: 10m
                   orders:
                     queues: 5
                     broker-group:
@@ -132,6 +134,8 @@ final class ApplyCommandTest {
                     when-full: refuse
                     reserve: 2MiB
                     permission: read-write
+                    ttl: none
+                    dedup-window: 10m
                 groups:
                   "no":
                     attempts: 5
@@ -142,12 +146,16 @@ final class ApplyCommandTest {
                     keep-filters: 2d
                     if-all-fail: wait
                     ack-timeout: 90s
+                    priority-factor: 100
+                    if-expired: dead-letter
                   plain:
                     attempts: default
                     delays: default
                     keep-filters: default
                     if-all-fail: default
                     ack-timeout: default
+                    priority-factor: 100
+                    if-expired: dead-letter
                 users:
                   app:
                     superuser: false

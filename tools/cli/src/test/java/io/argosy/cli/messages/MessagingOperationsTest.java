@@ -204,7 +204,7 @@ final class MessagingOperationsTest extends ClusterPerClass {
                 assertThat(failing.at("/0/keys/0").asText()).isEqualTo("step-1");
             });
             run("cluster status").assertOutContains("consumer group stuck: 1 message of steps has failed");
-            run("group describe stuck").assertOutContains("each blocks its message group");
+            run("group describe stuck").assertOutContains("each blocks its message group", "order-7");
         }
     }
 

@@ -9,10 +9,12 @@ import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ShellQuoting;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +55,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         }
         CommandFailure.throwUsageErrorIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
-                "nothing to change: specify --retention, --when-full, --reserve, --queues, --type or --permission");
+                "nothing to change: specify --retention, --when-full, --reserve, --queues, --type, --ttl,"
+                        + " --dedup-window or --permission");
         CommandFailure.throwUsageErrorIf(immediately && retention == null, "--immediately requires --retention");
         return new AlterTopic(request.setName(name).setAtOnce(immediately).build(), queues.startsWith("+"));
     }
@@ -65,6 +68,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 ? Map.of(groups.get(0), request)
                 : requestsByGroup(
                         currentSettings(admin, fanOut, groups), request, addsQueues, System.currentTimeMillis());
+        admin.requireSupported(FeatureLevelCheck.of(request), requests.keySet());
         TopicChangePlanner.reservedSpaceCheckRequest(request)
                 .ifPresent(check ->
                         requests.keySet().forEach(brokerGroup -> requireDryRunAccepted(admin, brokerGroup, check)));
@@ -81,6 +85,10 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 new ArrayList<>(SmallReserveWarning.warningsFor(request.getName(), request.getReserveBytes()));
         if (request.getRetentionMillis() != 0) {
             notes.addAll(shortenedRetentionNotes(responses));
+        }
+        if (request.getType() == TopicType.TOPIC_TYPE_PRIORITY) {
+            notes.add("warning: the queues of topic " + request.getName() + " are now priority levels. Stored messages"
+                    + " have the level of their queue, and sends without a priority are rejected");
         }
         return ChangeResult.of(after, notes);
     }
@@ -136,7 +144,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             TopicSettingsByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         topic.results().forEach(place -> places.put(place.group().name(), place.response()));
-        int queues = change.getQueueCount() + (more ? topic.totalQueueCount() : 0);
+        int queues =
+                change.getQueueCount() + (more ? TopicChangePlanner.queueCount(change.getType(), places.values()) : 0);
         TopicChangePlanner planner =
                 new TopicChangePlanner(change.toBuilder().setQueueCount(queues).build(), places);
         CommandFailure.rejectIfPresent(planner.validationError());

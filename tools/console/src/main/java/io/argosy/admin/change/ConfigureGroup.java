@@ -11,10 +11,12 @@ import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.GroupSettingsFormat;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.IfExpired;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -98,6 +100,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     private List<GroupResult<ConfigureGroupResponse>> applyChange(
             AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups) {
         if (groups.size() == 1) {
+            admin.requireSupported(FeatureLevelCheck.of(request), groups);
             return fanOut.sendChange(admin, groups, stub -> stub.configureGroup(request));
         }
         String name = request.getName();
@@ -110,6 +113,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         } else if (!exists) {
             fanOut.requireAllAvailable("no other broker group has consumer group " + name);
         }
+        admin.requireSupported(FeatureLevelCheck.of(request), current.respondingGroups());
         return current.applyChange(admin, fanOut, current.respondingGroups(), request);
     }
 
@@ -148,6 +152,11 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 + System.lineSeparator()
                 + (GroupSettingsFormat.isBackoffEnabled(settings) ? "waits" : "keeps retrying") + " if everything fails"
                 + ackTimeoutLine(settings)
+                + (settings.hasPriorityFactor()
+                                && settings.getPriorityFactor() != FeatureLevelCheck.PRIORITY_FACTOR_DEFAULT
+                        ? ", priority factor " + settings.getPriorityFactor()
+                        : "")
+                + (settings.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD ? ", discards expired messages" : "")
                 + pause;
     }
 }

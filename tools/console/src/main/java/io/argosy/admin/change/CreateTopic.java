@@ -8,6 +8,7 @@ import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -17,14 +18,13 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ShellQuoting;
-import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a topic in one or more broker groups. Null parameters select the defaults. */
+/** Creates a topic in one or more broker groups. Null parameters and zero milliseconds select the defaults. */
 public record CreateTopic(
         String name,
         @Nullable Integer queueCount,
@@ -33,6 +33,8 @@ public record CreateTopic(
         WhenFull whenFull,
         long reserveBytes,
         TopicType type,
+        long ttlMillis,
+        long dedupWindowMillis,
         boolean ifNotExists)
         implements ClusterChange {
 
@@ -55,7 +57,9 @@ public record CreateTopic(
         List<Group> candidates = fanOut.groups(admin);
         List<Group> targets = targetGroups(admin, fanOut, candidates);
         fanOut.ignoreUnreachable();
-        List<Integer> shares = TopicPlacementPolicy.divideQueues(queueCount == null ? 0 : queueCount, targets.size());
+        admin.requireSupported(FeatureLevelCheck.ofTopic(type, ttlMillis, dedupWindowMillis), targets);
+        List<Integer> shares =
+                TopicChangePlanner.initialQueueCounts(type, queueCount == null ? 0 : queueCount, targets.size());
         List<GroupResult<CreateTopicResponse>> responses = fanOut.applyChange(
                 admin, targets, brokerGroup -> create(admin, brokerGroup, shares.get(targets.indexOf(brokerGroup))));
         TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(responses, CreateTopicResponse::getTopic);
@@ -94,8 +98,12 @@ public record CreateTopic(
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
         CommandFailure.rejectIfPresent(
                 fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
+        boolean priority = type == TopicType.TOPIC_TYPE_PRIORITY;
         CommandFailure.throwUsageErrorIf(
-                queueCount != null && queueCount < count,
+                priority && count > 1 && queueCount == null,
+                TopicChangePlanner.SAME_LEVELS_REASON + ": specify --queues");
+        CommandFailure.throwUsageErrorIf(
+                !priority && queueCount != null && queueCount < count,
                 "--queues must be " + count + " or more, because each broker group needs at least one queue");
         if (candidates.size() == 1 && count == 1) {
             return candidates;
@@ -131,6 +139,8 @@ public record CreateTopic(
                 .setQueueCount(share)
                 .setWhenFull(whenFull)
                 .setReserveBytes(reserveBytes)
+                .setTtlMillis(ttlMillis)
+                .setDedupWindowMillis(dedupWindowMillis)
                 .setType(type);
         Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
         return admin.request(

@@ -46,7 +46,8 @@ public record AggregatedGroupStats(
         Map<String, Long> offlineFilterBacklogByTopic,
         int clientCount,
         List<RefusedFilter> rejectedFilters,
-        List<MemberConflict> memberConflicts) {
+        List<MemberConflict> memberConflicts,
+        List<StarvedLevel> starvedLevels) {
 
     /**
      * The age in seconds that a message must reach before it is reported as waiting for an offline consumer. A younger
@@ -185,7 +186,8 @@ public record AggregatedGroupStats(
                 collectItems(rows, GroupFigures::getRefusedFiltersList).stream()
                         .distinct()
                         .toList(),
-                distinctConflicts(collectItems(rows, GroupFigures::getConflictsList)));
+                distinctConflicts(collectItems(rows, GroupFigures::getConflictsList)),
+                clients > 0 ? StarvedLevel.of(rows) : List.of());
     }
 
     /**

@@ -119,6 +119,11 @@ public final class ConsumerGroupHealthRules {
                     .forEach((topic, messages) -> issues.add(offlineFilterIssue(topic, messages)));
         }
         stats.abandonedTopics().forEach((topic, unread) -> issues.add(abandonedTopicIssue(topic, unread)));
+        stats.starvedLevels().stream()
+                .filter(level ->
+                        stats.pause().isEmpty() && !stats.backoffByTopic().containsKey(level.topic()))
+                .limit(FAILURES_SHOWN_MAX)
+                .forEach(level -> issues.add(starvedLevelIssue(level)));
         // List a pause first, because it explains the other issues.
         issues.sort(Comparator.comparing((HealthIssue issue) -> issue.kind() != HealthIssueKind.PAUSED)
                 .thenComparing(HealthIssue::kind));
@@ -330,6 +335,22 @@ public final class ConsumerGroupHealthRules {
                 issueDetails().put("topic", topic).put("messages", unread.lag()));
     }
 
+    private HealthIssue starvedLevelIssue(StarvedLevel starved) {
+        return issue(
+                HealthIssueKind.STARVED_LEVEL,
+                "Priority level " + starved.level() + " of " + starved.topic()
+                        + " is starved by higher levels. Its lag is " + formatCount(starved.lag(), "message")
+                        + ", and the oldest is " + formatTimeSpan(starved.oldestAgeSeconds()) + " old.",
+                "Waiting messages can expire or be deleted by retention. Add consumers, or lower the priority factor:"
+                        + " argosy group alter --priority-factor PERCENT "
+                        + quoteTrailingShellArgs(measurements.name()),
+                issueDetails()
+                        .put("topic", starved.topic())
+                        .put("priorityLevel", starved.level())
+                        .put("lag", starved.lag())
+                        .put("lagSeconds", starved.oldestAgeSeconds()));
+    }
+
     private HealthIssue rejectedFilterIssue(RefusedFilter filter) {
         return issue(
                 HealthIssueKind.REFUSED_FILTER,
@@ -393,7 +414,10 @@ public final class ConsumerGroupHealthRules {
                         + message.getAttempts()
                         + " times: queue " + message.getQueueId() + ", offset "
                         + message.getOffset() + ".",
-                "On a FIFO topic, this message blocks its message group. If other messages succeed and this"
+                (message.getMessageGroup().isEmpty()
+                                ? "On a FIFO topic, this message blocks its message group."
+                                : "This message blocks message group " + message.getMessageGroup() + ".")
+                        + " If other messages succeed and this"
                         + " one never will, move it to the dead-letter queue: argosy dlq move "
                         + quoteTrailingShellArgs(
                                 measurements.name(),
@@ -405,6 +429,7 @@ public final class ConsumerGroupHealthRules {
                         .put("queueId", message.getQueueId())
                         .put("offset", message.getOffset())
                         .put("key", key)
+                        .put("messageGroup", message.getMessageGroup())
                         .put("messageId", message.getMessageId())
                         .put("attempts", message.getAttempts())
                         .put("until", nextAttemptTime(message)));

@@ -54,6 +54,7 @@ public enum HealthIssueKind {
     PENDING_RETRIES(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyRetriesPending"),
     ABSENT_FILTER(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LEFT_TOPIC(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    STARVED_LEVEL(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     DISJOINT_SUBSCRIPTIONS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
     STAYS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LATE(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),

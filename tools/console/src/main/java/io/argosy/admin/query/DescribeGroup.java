@@ -5,6 +5,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.health.AggregatedGroupStats;
@@ -12,12 +13,15 @@ import io.argosy.admin.health.ConsumerGroupHealthRules;
 import io.argosy.admin.health.RetryBacklog;
 import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.ExpiredCount;
 import io.argosy.proto.v1.FailingMessage;
 import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.GroupQueueInfo;
 import io.argosy.proto.v1.MemberConflict;
+import io.argosy.proto.v1.MemberQueues;
 import io.argosy.proto.v1.RefusedFilter;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +36,15 @@ import java.util.function.Function;
 public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeGroup.Result> {
 
     /** @param hasMultipleBrokerGroups whether several broker groups have the consumer group */
-    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean hasMultipleBrokerGroups) {}
+    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean hasMultipleBrokerGroups) {
+
+        /** Returns the age of the oldest unacknowledged message; empty unless the queue is a priority level. */
+        Optional<Duration> levelAge() {
+            return queue.hasLevelAgeMillis()
+                    ? Optional.of(Duration.ofMillis(queue.getLevelAgeMillis()))
+                    : Optional.empty();
+        }
+    }
 
     public static final OutputFields<QueueOffsets> OFFSET_FIELDS = new OutputFields<QueueOffsets>()
             .columnAndJson("TOPIC", "topic", row -> row.queue.getTopic())
@@ -51,6 +63,8 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     ColumnLayout.PLAIN.withHideOrder(2))
             .columnAndJson("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.withHideOrder(5))
             .columnAndJson("LAG", "lag", row -> row.queue.getLag())
+            .json("levelAgeMillis", row -> row.levelAge().map(Duration::toMillis))
+            .column("OLDEST AT LEVEL", row -> row.levelAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
             .columnAndJson(
                     "DELETED UNREAD",
                     "deletedUnread",
@@ -77,7 +91,23 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .jsonIfSet("messageId", row -> row.message.getMessageId())
             .json("keys", row -> row.message.getKeysList())
             .column("KEYS", row -> String.join(" ", row.message.getKeysList()), ColumnLayout.SPARSE)
+            .jsonIfSet("messageGroup", row -> row.message.getMessageGroup())
+            .column("MESSAGE GROUP", row -> row.message.getMessageGroup(), ColumnLayout.SPARSE)
             .json("brokerGroup", FailingMessageRow::brokerGroup);
+
+    public record MemberRow(MemberQueues member, String brokerGroup) {}
+
+    public static final OutputFields<MemberRow> MEMBER_FIELDS = new OutputFields<MemberRow>()
+            .columnAndJson("CLIENT", "client", row -> row.member.getClientId())
+            .columnAndJson("TOPIC", "topic", row -> row.member.getTopic())
+            .columnAndJson("BROKER GROUP", "brokerGroup", MemberRow::brokerGroup)
+            .json("queueIds", row -> row.member.getQueueIdsList())
+            .column("QUEUES", row -> row.member.getQueueIdsList().toString(), ColumnLayout.PLAIN.wrapped());
+
+    private static final OutputFields<ExpiredCount> EXPIRED_FIELDS = new OutputFields<ExpiredCount>()
+            .json("topic", ExpiredCount::getTopic)
+            .json("deadLettered", ExpiredCount::getDeadLettered)
+            .json("discarded", ExpiredCount::getDiscarded);
 
     public record FailureCountRow(GroupFailure failure, String brokerGroup) {}
 
@@ -166,6 +196,29 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             return AggregatedGroupStats.distinctConflicts(collectItems(DescribeGroupResponse::getConflictsList));
         }
 
+        public List<MemberRow> members() {
+            return BrokerGroupFanOut.toRows(results, DescribeGroupResponse::getMemberQueuesList, MemberRow::new);
+        }
+
+        public Set<String> warnings() {
+            return new TreeSet<>(collectItems(DescribeGroupResponse::getWarningsList));
+        }
+
+        /** Returns the counts of expired messages by topic, summed over all broker groups. */
+        public List<ExpiredCount> expired() {
+            Map<String, ExpiredCount> sums = new TreeMap<>();
+            for (ExpiredCount count : collectItems(DescribeGroupResponse::getExpiredList)) {
+                sums.merge(
+                        count.getTopic(),
+                        count,
+                        (sum, more) -> sum.toBuilder()
+                                .setDeadLettered(sum.getDeadLettered() + more.getDeadLettered())
+                                .setDiscarded(sum.getDiscarded() + more.getDiscarded())
+                                .build());
+            }
+            return List.copyOf(sums.values());
+        }
+
         public boolean isBroadcasting() {
             return results.stream()
                     .anyMatch(part -> part.response().getRemotingMode().getBroadcasting());
@@ -223,6 +276,9 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     results, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
             body.set("absentFilters", OFFLINE_FILTER_FIELDS.toJsonArray(absent));
             body.set("conflicts", MEMBER_CONFLICT_FIELDS.toJsonArray(memberConflicts()));
+            body.set("memberQueues", MEMBER_FIELDS.toJsonArray(members()));
+            body.set("expired", EXPIRED_FIELDS.toJsonArray(expired()));
+            warnings().forEach(body.putArray("warnings")::add);
             body.put("broadcasting", isBroadcasting());
             results.forEach(part ->
                     GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));

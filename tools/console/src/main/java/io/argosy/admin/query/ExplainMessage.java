@@ -53,6 +53,9 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
             if (isParkedTransaction()) {
                 body.put("parked", true);
             }
+            if (history.getExpiresMillis() != 0) {
+                body.put("expiresAt", MessageTraceFormat.formatTime(history.getExpiresMillis()));
+            }
             Content.FIELDS.addTo(body, Content.of(message, history.getLacks()));
             body.set("events", MessageTraceFormat.EVENT_FIELDS.toJsonArray(history.getEventsList()));
             body.set("groups", MessageTraceFormat.DELIVERY_OUTCOME_FIELDS.toJsonArray(history.getFatesList()));

@@ -3,6 +3,7 @@ package io.argosy.admin.query;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.IfExpired;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -19,6 +20,12 @@ public final class GroupSettingsFormat {
             .json("ifAllFail", settings -> isBackoffEnabled(settings) ? "wait" : "go-on")
             .json("ackTimeoutMillis", settings -> reportedAckTimeout(settings.getAckTimeoutMillis()))
             .json("fifoAckTimeoutMillis", settings -> reportedAckTimeout(settings.getFifoAckTimeoutMillis()))
+            .json(
+                    "priorityFactor",
+                    settings -> Optional.of(settings.getPriorityFactor()).filter(any -> settings.hasPriorityFactor()))
+            .json(
+                    "ifExpired",
+                    settings -> settings.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD ? "discard" : "dead-letter")
             .json("pausedUntil", settings -> settingsIfPaused(settings).map(GroupSettingsFormat::pausedUntil))
             .json("pauseReason", settings -> settingsIfPaused(settings).map(GroupSettingsInfo::getPauseReason));
 

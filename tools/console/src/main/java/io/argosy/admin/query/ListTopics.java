@@ -7,10 +7,10 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,7 +57,11 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
 
         /** Returns the topic type. Older brokers report none, which means normal. */
         public String type() {
-            return topic.settings().getType() == TopicType.TOPIC_TYPE_FIFO ? "fifo" : "normal";
+            return switch (topic.settings().getType()) {
+                case TOPIC_TYPE_NORMAL, TOPIC_TYPE_UNSPECIFIED, UNRECOGNIZED -> "normal";
+                case TOPIC_TYPE_FIFO -> "fifo";
+                case TOPIC_TYPE_PRIORITY -> "priority";
+            };
         }
 
         String permission() {
@@ -73,11 +77,8 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
         }
 
-        /**
-         * Extracts a value about the topic's previous retention period. Returns empty unless the retention was
-         * shortened and the change has not taken effect yet.
-         */
-        Optional<Long> valueIfRetentionChangePending(ToLongFunction<TopicInfo> value) {
+        /** Returns a time from the settings, or empty if it is 0. */
+        Optional<Long> millisIfSet(ToLongFunction<TopicInfo> value) {
             return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
         }
     }
@@ -96,11 +97,11 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "RETENTION",
                     row -> Durations.format(row.topic.settings().getRetentionMillis()),
                     ColumnLayout.PLAIN.withHideOrder(3))
-            .json("oldRetentionMillis", row -> row.valueIfRetentionChangePending(TopicInfo::getOldRetentionMillis))
+            .json("oldRetentionMillis", row -> row.millisIfSet(TopicInfo::getOldRetentionMillis))
             .columnAndJson(
                     "RETENTION FROM",
                     "retentionFrom",
-                    row -> row.valueIfRetentionChangePending(TopicInfo::getOldRetentionUntilMillis)
+                    row -> row.millisIfSet(TopicInfo::getOldRetentionUntilMillis)
                             .map(DeletedResource::toInstant),
                     ColumnLayout.SPARSE.withHideOrder(1))
             .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.withHideOrder(1))
@@ -112,6 +113,15 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                             .map(TextFormatting::formatSize),
                     ColumnLayout.SPARSE.withHideOrder(4))
             .columnAndJson("TYPE", "type", Row::type)
+            .json("ttlMillis", row -> row.millisIfSet(TopicInfo::getTtlMillis))
+            .column("TTL", row -> row.millisIfSet(TopicInfo::getTtlMillis).map(Durations::format), ColumnLayout.SPARSE)
+            .json("dedupWindowMillis", row -> row.millisIfSet(TopicInfo::getDedupWindowMillis))
+            .column(
+                    "DEDUP WINDOW",
+                    row -> row.millisIfSet(TopicInfo::getDedupWindowMillis)
+                            .filter(millis -> millis != FeatureLevelCheck.DEDUP_WINDOW_DEFAULT.toMillis())
+                            .map(Durations::format),
+                    ColumnLayout.SPARSE.withHideOrder(2))
             .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.withHideOrder(4))
             .columnAndJson(
                     "MESSAGES",

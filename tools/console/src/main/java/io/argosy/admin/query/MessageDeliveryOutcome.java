@@ -122,6 +122,8 @@ public record MessageDeliveryOutcome(
             case DONE -> "done";
             case "UNWANTED" -> "filtered out";
             case "PASSED_OVER" -> "skipped";
+            case "EXPIRED" -> "expired and discarded";
+            case "EXPIRED_PENDING" -> "expired";
             case DEAD_LETTER ->
                 "dead letter" + (deadLetterCount == 1 ? "" : " " + MessageTraceFormat.formatCount(deadLetterCount));
             default -> fate.getState();

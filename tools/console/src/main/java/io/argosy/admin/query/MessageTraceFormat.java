@@ -112,6 +112,7 @@ public final class MessageTraceFormat {
             case "SENT_BACK" -> group + ": redriven from the dead-letter queue to " + formatLocation(event.getTo());
             case "WENT_BACK" -> group + ": offsets were reset, so it will be redelivered";
             case "PASSED_OVER" -> group + ": skipped";
+            case "EXPIRED" -> group + ": discarded, because its time to live had ended";
             default -> (group.isEmpty() ? "" : group + ": ") + event.getWhat();
         };
     }
@@ -144,6 +145,8 @@ public final class MessageTraceFormat {
                 "filtered out: no filter of the consumer group matches (" + String.join("; ", fate.getFiltersList())
                         + ")";
             case "PASSED_OVER" -> "skipped by an offset reset";
+            case "EXPIRED" -> "discarded, because its time to live had ended";
+            case "EXPIRED_PENDING" -> "its time to live has ended, so push and simple consumers will not get it";
             case "DEAD_LETTER" -> "moved to the dead-letter queue";
             default -> fate.getState();
         };

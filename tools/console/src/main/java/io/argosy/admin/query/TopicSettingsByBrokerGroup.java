@@ -6,7 +6,9 @@ import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.query.ListTopics.Row;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
@@ -30,16 +32,24 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
 
     /** Returns the newest settings, to which all broker groups will converge. */
     public TopicInfo newestSettings() {
-        return SettingsRequestBuilder.newestSettingsOf(
-                results.stream().map(GroupResult::response).toList());
+        return SettingsRequestBuilder.newestSettingsOf(places());
     }
 
     public List<Integer> queueCounts() {
         return results.stream().map(part -> part.response().getQueueCount()).toList();
     }
 
+    /** Returns the total number of queues, or the number of levels of a priority topic. */
     public int totalQueueCount() {
-        return queueCounts().stream().mapToInt(Integer::intValue).sum();
+        return TopicChangePlanner.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED, places());
+    }
+
+    public boolean isPriority() {
+        return TopicChangePlanner.isPriority(TopicType.TOPIC_TYPE_UNSPECIFIED, places());
+    }
+
+    private List<TopicInfo> places() {
+        return results.stream().map(GroupResult::response).toList();
     }
 
     /**

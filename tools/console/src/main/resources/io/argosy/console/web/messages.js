@@ -66,7 +66,7 @@ routes.messages = (resource, query) => (resource ? historyPage(resource) : page(
   if (!query.get('topic')) pinTopic(effectiveQuery);
   return [
     pageHeader({
-      title: L('Messages', '消息'), cli: cliArgs(effectiveQuery), acts: [liveToggle(effectiveQuery), actionButton(L('Send a message', '发送消息'), () => produce(topic, a.type === 'fifo'))],
+      title: L('Messages', '消息'), cli: cliArgs(effectiveQuery), acts: [liveToggle(effectiveQuery), actionButton(L('Send a message', '发送消息'), () => produce(topic, a.type))],
       sentence: live ? say('Live tail of {t}.', '正在实时跟踪 {t}。', { t: b(topic) }) : key ? (list.length && (a.older || query.get('to')) ? say('Messages of {t} with the key {k}.', '{t} 中键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }) : list.length ? say('{n} {m} of {t} {have} the key {k}.', '{t} 中有 {n} 条消息的键为 {k}。', { n: b(n(list.length)), m: one(list.length, 'message', 'messages'), have: one(list.length, 'has', 'have'), t: topic, k: b(h('bdi', {}, key)) }) : say('No message of {t} has the key {k}.', '{t} 中没有键为 {k} 的消息。', { t: topic, k: b(h('bdi', {}, key)) }))
         : list.length ? (search(query).get('to') ? say('Messages of {t} in this time range.', '{t} 在此时间范围内的消息。', { t: b(topic) }) : say('Newest messages of {t}.', '{t} 的最新消息。', { t: b(topic) })) : say('{t} has no matching messages.', '{t} 中没有符合条件的消息。', { t: b(topic) }),
       more: live ? liveNote() : a.whole ? key && h('a', { href: changed(effectiveQuery, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : partialSearchNote(),
@@ -131,6 +131,7 @@ const chinese = {
   TAKEN: e => `${e.group}：由 ${e.client} 取走，第 ${e.attempt} 次，到 ${clock(Date.parse(e.until), true)} 为止`, EXTENDED: e => `${e.group}：${e.client} 延长到 ${clock(Date.parse(e.until), true)}`, 
   RETURNED: e => `${e.group}：${e.failure ? '失败' : '失败或放回'}，${e.last ? '不再投递' : e.until ? `${clock(Date.parse(e.until), true)} 起再次投递` : '将再次投递'}`,
   ACKNOWLEDGED: e => `${e.group}：已完成`, DEAD_LETTER: e => `${e.group}：成为死信${e.reason ? `，${reasonText(e.reason)}` : ''}`, SENT_BACK: e => `${e.group}：从死信重新投递 ${e.to.topic}${at(e.to)}`, WENT_BACK: e => `${e.group}：位点回退，再次投递`, PASSED_OVER: e => `${e.group}：已跳过`,
+  EXPIRED: e => `${e.group}：存活时间已过，已丢弃`,
 };
 const replicatedText = e => (e.majorityBy ? `；多数副本在 ${clock(Date.parse(e.majorityBy), true)} 前已写入` : '；多数副本已写入');
 const at = e => (e.queueOffset === undefined ? '' : `（队列 ${e.queueId}，位点 ${e.queueOffset}）`);
@@ -139,6 +140,7 @@ const redeliveryText = () => L('will be redelivered', '将再次收到');
 
 const outcomes = {
   UNREAD: g => state('none', g.again ? redeliveryText() : L('not read yet', '尚未读取')), IN_WORK: () => state('well', L('in flight', '处理中')), COMES_AGAIN: g => state(g.last ? 'wrong' : 'late', g.attempts ? L(`failed ${times(g.attempts)}`, `失败 ${g.attempts} 次`) : L('will be redelivered', '将再次投递')),
+  EXPIRED: () => state('none', L('expired and discarded', '已过期并丢弃')), EXPIRED_PENDING: () => state('none', L('expired', '已过期')),
   DONE: () => state('well', L('acknowledged', '已确认')), UNWANTED: () => state('none', L('filtered out', '被过滤')), PASSED_OVER: () => state('none', L('skipped', '被跳过')), DEAD_LETTER: g => state('wrong', g.deadLetters > 1 ? L(`dead-lettered ${times(g.deadLetters)}`, `死信，${g.deadLetters} 次`) : L('dead-lettered', '死信')),
 };
 const times = count => `${count} ${one(count, 'time', 'times')}`;
@@ -182,6 +184,7 @@ const historyPage = id => page('messages/' + encodeURIComponent(id), null, id, [
   const from = Date.parse(events[0]?.at ?? m.bornAt), to = Math.max(...events.map(e => Date.parse(e.at)), from + 1);
   const open = groups.filter(g => ['UNREAD', 'IN_WORK', 'COMES_AGAIN'].includes(g.state)), dead = new Set(groups.filter(g => g.state === 'DEAD_LETTER').map(g => g.name));
   const pairs = [[L('Topic', '主题'), h('a', { href: link('topics', events[0]?.topic || '') }, events[0]?.topic)], m.keys.length > 0 && [L('Keys', '键'), m.keys.join(', ')], m.tag && [L('Tag', '标签'), m.tag], m.messageGroup && [L('Message group', '消息组'), m.messageGroup],
+    m.priority !== undefined && [L('Priority', '优先级'), String(m.priority)], m.expiresAt && [L('Expires', '过期时间'), clock(Date.parse(m.expiresAt), true)],
     [L('Sent', '发送'), `${clock(Date.parse(m.bornAt), true)}, ${m.bornHost}`], m.traceParent && [L('Trace', '链路'), h('code', {}, m.traceParent)], ...Object.entries(m.properties), ['ID', h('code', {}, m.messageId)]].filter(Boolean);
   return [
     pageHeader({

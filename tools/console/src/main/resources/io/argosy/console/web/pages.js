@@ -93,17 +93,24 @@ function listing(at, query, all, label) {
 
 // ---------------------------------------------------------------- topics
 
-export const produce = (topic, inOrder) => ({
+/** Returns the label of a topic type, and its explanation. */
+const ordering = type => ({ fifo: [L('FIFO', '有序'), L('per message group', '按消息组')], priority: [L('Priority', '优先级'), L('each queue is a level', '每个队列是一个优先级')] })[type] ?? [noValue(), L('queues are independent', '队列互相独立')];
+
+const ttlField = (value = '') => ({ key: 'ttl', label: L('Time to live, such as 30s (optional)', '存活时间，例如 30s（可选）'), value });
+const optionIfSet = (flag, value) => (value ? option(flag, value) : []);
+
+export const produce = (topic, type) => ({
   title: say('Send a message to {t}', '向 {t} 发送一条消息', { t: topic }), text: L('Every consumer group of the topic receives the message.', '该主题的所有消费组都会收到。'),
-  fields: [{ key: 'body', label: L('Body', '内容'), value: '{"order":1}', long: true }, { key: 'key', label: L('Key', '键'), value: '' }, ...(inOrder ? [{ key: 'group', label: L('Message group (its messages are delivered in order)', '消息组：组内消息按顺序投递'), value: 'order-1' }] : [])],
-  command: v => ['argosy', 'produce', ...(v.key ? option('-k', v.key) : []), ...(v.group ? [`--message-group=${v.group}`] : []), ...option('-m', v.body), ...positional(topic)], verb: L('Send', '发送'), done: L('Message sent and replicated to a majority.', '消息已发送，并已复制到多数副本。'),
+  fields: [{ key: 'body', label: L('Body', '内容'), value: '{"order":1}', long: true }, { key: 'key', label: L('Key', '键'), value: '' }, ...(type === 'fifo' ? [{ key: 'group', label: L('Message group (its messages are delivered in order)', '消息组：组内消息按顺序投递'), value: 'order-1' }] : []),
+    ...(type === 'priority' ? [{ key: 'priority', label: L('Priority (higher is more urgent)', '优先级：越大越紧急'), value: '0' }] : []), ttlField()],
+  command: v => ['argosy', 'produce', ...optionIfSet('-k', v.key), ...optionIfSet('--priority', v.priority), ...optionIfSet('--ttl', v.ttl), ...(v.group ? [`--message-group=${v.group}`] : []), ...option('-m', v.body), ...positional(topic)], verb: L('Send', '发送'), done: L('Message sent and replicated to a majority.', '消息已发送，并已复制到多数副本。'),
 });
 
 const createTopic = () => ({
   title: L('Create a topic', '创建主题'), text: L('The topic accepts messages within a second.', '一秒内即可接收消息。'),
   fields: [{ key: 'name', label: L('Name', '名称'), value: '' }, { key: 'queues', label: L('Queues (can be increased later, but not decreased)', '队列数：以后只能增加'), options: [['4', '4'], ['8', '8'], ['16', '16'], ['64', '64']] },
-    { key: 'type', label: L('Ordering', '顺序'), options: [['normal', L('none (fastest)', '无：最快')], ['fifo', L('FIFO per message group', '按消息组有序')]] }],
-  command: v => ['argosy', 'topic', 'create', '--queues', v.queues, ...(v.type === 'fifo' ? ['--type', 'fifo'] : []), ...positional(v.name)], verb: L('Create', '创建'), done: L('Created.', '已创建。'),
+    { key: 'type', label: L('Ordering', '顺序'), options: [['normal', L('none (fastest)', '无：最快')], ['fifo', L('FIFO per message group', '按消息组有序')], ['priority', L('by priority (each queue is a level)', '按优先级：每个队列是一个优先级')]] }, ttlField()],
+  command: v => ['argosy', 'topic', 'create', '--queues', v.queues, ...(v.type === 'normal' ? [] : ['--type', v.type]), ...optionIfSet('--ttl', v.ttl), ...positional(v.name)], verb: L('Create', '创建'), done: L('Created.', '已创建。'),
 });
 
 const produceRateText = value => (value === null || value === undefined ? L('The produce rate has not been measured yet.', '写入速率尚不清楚。') : say('Producers send {rate} messages per second.', '每秒写入 {rate} 条消息。', { rate: b(rate(value)) }));
@@ -119,7 +126,7 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
     list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
     h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), exactDuration(t.retentionMillis), t.type === 'fifo' ? L('FIFO', '有序') : noValue(), t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), exactDuration(t.retentionMillis), ordering(t.type)[0], t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
     logSection(a.logs),
   ];
@@ -130,21 +137,23 @@ const noKnownSubscriber = a => (a.moreMayRead ? L('The consumer groups of this t
 
 const topicPage = resource => page('topics/' + encodeURIComponent(resource), null, resource, ['argosy', 'topic', 'describe', ...positional(resource)], a => {
   const t = a.topic, f = a.figures, past = f && sparklines([f.past]), queues = t.queueList || [], most = Math.max(...queues.map(q => q.messages), 1), all = queues.reduce((sum, q) => sum + q.messages, 0);
+  const [ttl, dedupWindow] = [t.ttlMillis, t.dedupWindowMillis].map(millis => (millis ? exactDuration(millis) : ''));
   return [
     pageHeader({
       up: ['topics', L('Topics', '主题')], title: resource, cli: ['argosy', 'topic', 'describe', ...positional(resource)],
       sentence: [produceRateText(f?.rate), L(' ', ''), a.wrong
         ? say('{late} of {all} consumer {groups} {are} falling behind.', '{all} 个消费组中有 {late} 个落后。', { late: b(n(a.wrong)), all: n(a.readerCount), groups: one(a.readerCount, 'group', 'groups'), are: one(a.wrong, 'is', 'are') })
         : a.readerCount ? groupSummary(a, none(a, 'No consumer group is falling behind.', '没有消费组落后。', 'No consumer group visible to you is falling behind.', '您可以查看的消费组都没有落后。')) : noKnownSubscriber(a)],
-      acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type === 'fifo')), actionButton(L('Change settings', '修改设置'), () => ({
+      acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type)), actionButton(L('Change settings', '修改设置'), () => ({
         title: say('Change the settings of {t}', '修改 {t}', { t: resource }), text: L('Messages older than the retention period are deleted, including existing messages. A shorter period takes effect after one hour.', '超过该时间的消息会被删除，包括已有的消息。缩短的保留时间一小时后才生效。'),
-        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: exactDuration(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [exactDuration(millis), exactDuration(millis) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) }],
-        command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...positional(resource)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
+        fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: exactDuration(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [exactDuration(millis), exactDuration(millis) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) },
+          ttlField(ttl), { key: 'dedupWindow', label: L('Deduplication window for chosen message IDs', '自选消息 ID 的去重窗口'), value: dedupWindow }],
+        command: v => ['argosy', 'topic', 'alter', '--retention', v.retention, ...optionIfSet('--ttl', v.ttl !== ttl && (v.ttl || 'none')), ...optionIfSet('--dedup-window', v.dedupWindow !== dedupWindow && (v.dedupWindow || '10m')), ...positional(resource)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
       }))],
     }),
     figures([
       [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), exactDuration(t.retentionMillis), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
-      [L('Ordering', '顺序'), t.type === 'fifo' ? L('FIFO', '有序') : noValue(), t.type === 'fifo' ? L('per message group', '按消息组') : L('queues are independent', '队列互相独立')],
+      [L('Ordering', '顺序'), ...ordering(t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
     spaceFigures(t),
@@ -193,6 +202,27 @@ const pause = group => ({
   command: v => ['argosy', 'group', 'pause', '--for', v.time, ...(v.reason ? option('--reason', v.reason) : []), ...positional(group)], undo: L('The pause ends automatically. To end it earlier, run argosy group resume.', '到时自动结束。提前恢复：argosy group resume'), verb: L('Pause', '暂停'), done: L('Paused.', '已暂停。'),
 });
 
+const alterGroup = d => ({
+  title: say('Change the settings of {g}', '修改 {g}', { g: d.name }), text: L('These settings apply to push and simple consumers, except those that use the remoting protocol.', '这些设置适用于 Push 和 Simple 消费者，Remoting 消费者除外。'),
+  fields: [{ key: 'factor', label: L('Priority factor (percentage of receives in strict priority order)', '优先级因子：严格按优先级接收的百分比'), value: String(d.priorityFactor) },
+    { key: 'expired', label: L('Expired messages', '过期消息'), value: d.ifExpired, options: [['dead-letter', L('dead-letter', '移入死信队列')], ['discard', L('discard', '丢弃')]] }],
+  command: v => ['argosy', 'group', 'alter', ...option('--priority-factor', v.factor), '--if-expired', v.expired, ...positional(d.name)], verb: L('Save', '修改'), done: L('Settings saved.', '已修改。'),
+});
+
+/** Shows the priority levels, expired messages and queue assignments of a consumer group that has any. */
+function deliverySections({ queues = [], expired = [], memberQueues = [], warnings = [], priorityFactor }) {
+  const levels = queues.filter(q => q.levelAgeMillis !== undefined).sort((x, y) => x.topic.localeCompare(y.topic) || y.queueId - x.queueId);
+  const topic = { en: 'Topic', zh: '主题', wide: true }, brokerGroup = { en: 'Broker group', zh: 'Broker 组', less: true };
+  const tableSection = (title, columns, rows, note) => rows.length > 0 && section(title, 12, table(columns, rows, title), note && h('p.small', {}, note));
+  return [
+    warnings.length > 0 && section(L('Warnings', '警告'), 12, warnings.map(text => h('p', {}, quoted(text)))),
+    tableSection(L('Priority levels', '优先级'), [topic, { en: 'Level', zh: '级别', num: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Oldest message', zh: '最早的消息', num: true }, brokerGroup],
+      levels.map(q => [q.topic, String(q.queueId), n(q.lag), oldestAge({ lag: q.lag, lagSeconds: q.levelAgeMillis / 1000 }), q.brokerGroup]), L(`Priority factor: ${priorityFactor}`, `优先级因子：${priorityFactor}`)),
+    tableSection(L('Expired messages', '过期消息'), [topic, { en: 'Dead-lettered', zh: '移入死信队列', num: true }, { en: 'Discarded', zh: '已丢弃', num: true }], expired.map(e => [e.topic, n(e.deadLettered), n(e.discarded)])),
+    tableSection(L('Queue assignments', '队列分配'), [{ en: 'Client', zh: '客户端', wide: true }, topic, brokerGroup, { en: 'Queues', zh: '队列', long: true }], memberQueues.map(m => [name(m.client), m.topic, m.brokerGroup, m.queueIds.join(', ') || noValue()])),
+  ];
+}
+
 const resetOffsets = (group, topics) => ({
   title: say('Reset the offsets of {g}', '重置 {g} 的位点', { g: group }), text: L('You do not need to stop the consumers.', '消费者不必停止。'),
   fields: [{ key: 'topic', label: L('Topic', '主题'), options: topics.map(t => [t, t]) }, { key: 'to', label: L('Reset to', '重置到'), options: [['--to-earliest', L('earliest (redeliver all messages)', '最早（重新投递全部消息）')], ['1h', L('1 h ago (skip older messages)', '跳过 1 小时以前的')], ['--to-latest', L('latest (skip all messages)', '最新（跳过全部消息）')]] }],
@@ -226,7 +256,8 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
     : f.state === 'GROWS' ? { seconds: 2400, value: f.lag - net * 2400, text: end => L(`in ${duration(end.millis / 1000)}: ${big(end.value)}`, `${duration(end.millis / 1000)}后：${big(end.value)}`), kind: 'late' } : null;
   const queues = [...(d.queues || [])].sort((x, y) => y.lag - x.lag), most = Math.max(...queues.map(q => q.lag), 1);
   return [
-    pageHeader({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actionButton(L('Resume', '恢复'), () => resume(resource)) : actionButton(L('Pause', '暂停'), () => pause(resource)), f.topics.length > 0 && actionButton(L('Reset offsets', '重置位点'), () => resetOffsets(resource, f.topics))] }),
+    pageHeader({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actionButton(L('Resume', '恢复'), () => resume(resource)) : actionButton(L('Pause', '暂停'), () => pause(resource)), f.topics.length > 0 && actionButton(L('Reset offsets', '重置位点'), () => resetOffsets(resource, f.topics)),
+      d.priorityFactor !== undefined && actionButton(L('Change settings', '修改设置'), () => alterGroup(d))] }),
     a.reasons.length > 0 && section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Diagnosis', '诊断')), command('argosy', 'group', 'explain', ...positional(resource))), h('ol.reasons', {}, a.reasons.map(r => diagnosisItem(resource, r)))),
     section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Lag', '堆积')), h('p.small', {}, L('Unacknowledged messages. A dashed line is a forecast.', '未确认的消息数，虚线为预测。')),
       h('div.segments', { role: 'group', 'aria-label': L('Time range', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', resource, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
@@ -239,6 +270,7 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
       d.clients.length > 12 && h('p.small', {}, h('a', { href: link('clients', '', { find: resource }) }, L(`All ${d.clients.length}`, `全部 ${d.clients.length} 个`)))),
     section(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Committed offset', zh: '已提交位点', num: true, less: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, String(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
       queues.length > 12 && h('p.small', {}, L(`Showing the 12 of ${queues.length} queues with the highest lag.`, `${queues.length} 个队列中堆积最多的 12 个。`))),
+    deliverySections(d),
   ];
 });
 
@@ -272,6 +304,7 @@ const redrive = (group, failureReasons, chosen) => {
 const reasons = {
   'refused by its consumer': () => L('nacked by the consumer', '消费者返回失败'), 'given up by its consumer': () => L('dead-lettered by the consumer', '由消费者移入死信队列'),
   'not acknowledged in time': () => L('not acknowledged in time', '超时未确认'), 'moved by an operator': () => L('moved by an operator', '由管理员移出'), expired: () => L('expired', '已过期'),
+  'ttl-expired': () => L('time to live ended', '存活时间已过'),
 };
 export const reasonText = text => (Object.hasOwn(reasons, text) ? reasons[text]() : text);
 

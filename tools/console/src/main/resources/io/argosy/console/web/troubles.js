@@ -58,11 +58,13 @@ const words = {
   LETTERS: ['{t} has dead-letter messages', '{t} 有死信', t => [`有 ${n(t.messages)} 条死信等待处理。`, reasons(t)]],
   FAILURE: ['Messages are failing in {t}', '{t} 的消息处理失败', t => [`${t.topic} 有${t.more ? '至少' : ''} ${n(t.messages)} 条消息失败：${t.failure}`, '请排除原因：最后一次投递失败后，消息会成为死信。']],
   FAILING: ['Messages are failing in {t}', '{t} 有消息反复失败', t => t.attempts === undefined ? [`${t.topic} 有 ${n(t.messages)} 条消息处理失败，正在重试。`, `${argosy('group', 'explain', ...positional(t.thing))} 会给出消息和原因。`]
-    : [`${t.topic} 的${t.key ? `消息 ${t.key} ` : '一条消息'}已失败 ${n(t.attempts)} 次：队列 ${t.queueId}，位点 ${t.offset}。`, `在有序主题中，同一消息组的后续消息都在等待它。如果其他消息能成功而它永远不会，就把它移开：${argosy('dlq', 'move', ...positional(t.thing, t.topic, String(t.queueId), String(t.offset)))}`]],
+    : [`${t.topic} 的${t.key ? `消息 ${t.key} ` : '一条消息'}已失败 ${n(t.attempts)} 次：队列 ${t.queueId}，位点 ${t.offset}。`, `${t.messageGroup ? `消息组 ${t.messageGroup} ` : '在有序主题中，同一消息组'}的后续消息都在等待它。如果其他消息能成功而它永远不会，就把它移开：${argosy('dlq', 'move', ...positional(t.thing, t.topic, String(t.queueId), String(t.offset)))}`]],
   PENDING_RETRIES: ['{t} has pending retries', '{t} 有消息等待重试', t => [`有 ${n(t.messages)} 条消息在 Remoting 消费者上处理失败，正在等待重试（${n(t.due)} 条已到期）。`, `请查看应用日志。只有 Remoting Push 消费者会收到这些重试消息。列出尚未到期的重试：${argosy('timer', 'list', ...positional(t.topic))}`]],
   ABSENT_FILTER: ['A filter of {t} has no consumer', '{t} 有过滤条件没有消费者', t => t.expression === undefined ? [`${t.topic} 有过滤条件目前没有消费者使用，那里的 ${n(t.messages)} 条消息可能因此在等待。`, `${argosy('group', 'explain', ...positional(t.thing))} 会给出等待它的条数。`]
     : [`${t.topic} 有 ${n(t.messages)} 条消息在等待目前没有消费者使用的过滤条件：${t.expression}`, `请启动对应的消费者，或删除该过滤条件：${argosy('group', 'drop-filter', ...positional(t.thing, t.topic, t.expression))}`]],
   LEFT_TOPIC: ['{t} no longer consumes {topic}', '{t} 不再读取 {topic}', t => [`它的消费者都不再读取 ${t.topic}，那里有 ${n(t.messages)} 条消息在等待。`, `请启动读取该主题的消费者，或让该组忘记这个主题：${argosy('group', 'forget', ...positional(t.thing, t.topic))}`]],
+  STARVED_LEVEL: ['A priority level of {t} is starved', '{t} 有优先级得不到处理', t => [`${t.topic} 的优先级 ${t.priorityLevel} 因更高优先级的消息而得不到处理。${unread(t)}`,
+    `等待中的消息可能过期，或因保留策略被删除。请增加消费者，或调低优先级因子：${argosy('group', 'alter', '--priority-factor', 'PERCENT', ...positional(t.thing))}`]],
   STAYS: ['{t} is lagging and not catching up', '{t} 持续落后', t => [`${unread(t)}差距不变：${pace(t.taking)}，与到达的一样多。`, '请增加消费者，直到追平。']],
   LATE: ['{t} is lagging', '{t} 落后', t => (t.taking === null ? [unread(t), `${argosy('group', 'explain', ...positional(t.thing))} 会测量消费速度。`]
     : [`${unread(t)}在测量的 ${n(t.seconds)} 秒内没有确认任何消息。`, `消费者可能每条消息都要处理很久：${argosy('group', 'explain', '--for', '1m', ...positional(t.thing))} 会给出更多信息。`])],

@@ -45,6 +45,9 @@ public final class SettingsRequestBuilder {
             request.setRetentionMillis(newest.getRetentionMillis())
                     .setWhenFull(newest.getWhenFull())
                     .setPermission(newest.getPermission());
+            if (newest.getDedupWindowMillis() != 0) { // Older brokers report neither setting.
+                request.setTtlMillis(newest.getTtlMillis()).setDedupWindowMillis(newest.getDedupWindowMillis());
+            }
         }
         return request.mergeFrom(change).setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1));
     }

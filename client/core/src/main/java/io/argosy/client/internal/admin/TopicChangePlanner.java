@@ -5,16 +5,19 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Validates and plans a change to a topic in one or more broker groups. Shared by the admin API and the CLI.
  *
- * @param change the requested change, whose queue count is the total over all broker groups
+ * @param change the requested change, whose queue count has the meaning of {@link #queueCount}
  * @param topicInfoByBrokerGroup the topic in each broker group that hosts it
  */
 public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> topicInfoByBrokerGroup) {
@@ -22,6 +25,9 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
     /** The part of an error message that says why a FIFO topic cannot span broker groups. */
     public static final String FIFO_SINGLE_BROKER_GROUP_REASON =
             "must be hosted on one broker group, because clients cannot keep the order across several";
+
+    public static final String SAME_LEVELS_REASON =
+            "a priority topic must have the same number of queues (levels) in every broker group";
 
     /**
      * Returns whether this topic change may be made while a broker group is down. That broker group then copies the
@@ -63,6 +69,29 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                         + ShellQuoting.quoteLastArgument(result.getName()) + "'");
     }
 
+    /** Returns whether a topic is a priority topic after a change to the given type, which may be unspecified. */
+    public static boolean isPriority(TopicType newType, Collection<TopicInfo> places) {
+        return newType == TopicType.TOPIC_TYPE_UNSPECIFIED
+                ? places.stream().anyMatch(topic -> topic.getType() == TopicType.TOPIC_TYPE_PRIORITY)
+                : newType == TopicType.TOPIC_TYPE_PRIORITY;
+    }
+
+    /**
+     * Returns a topic's queue count as users specify it: the total over all broker groups, or for a priority topic the
+     * number of levels, all of which exist in every broker group.
+     */
+    public static int queueCount(TopicType newType, Collection<TopicInfo> places) {
+        IntStream counts = places.stream().mapToInt(TopicInfo::getQueueCount);
+        return isPriority(newType, places) ? counts.max().orElse(0) : counts.sum();
+    }
+
+    /** Returns the number of queues that each broker group gets of a new topic. */
+    public static List<Integer> initialQueueCounts(TopicType type, int queues, int brokerGroups) {
+        return type == TopicType.TOPIC_TYPE_PRIORITY
+                ? Collections.nCopies(brokerGroups, queues)
+                : TopicPlacementPolicy.divideQueues(queues, brokerGroups);
+    }
+
     /** Returns the reason why the change is invalid, or empty if it is valid. */
     public Optional<String> validationError() {
         if (topicInfoByBrokerGroup.size() > 1
@@ -72,7 +101,12 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                     "topic " + change.getName() + " is hosted on " + String.join(", ", topicInfoByBrokerGroup.keySet())
                             + ", and one of type fifo " + FIFO_SINGLE_BROKER_GROUP_REASON);
         }
-        int queues = queueCounts().stream().mapToInt(Integer::intValue).sum();
+        int queues = queueCount(change.getType(), topicInfoByBrokerGroup.values());
+        if (change.getType() == TopicType.TOPIC_TYPE_PRIORITY
+                && change.getQueueCount() == 0
+                && queueCounts().stream().anyMatch(count -> count != queues)) {
+            return Optional.of(SAME_LEVELS_REASON + ": also set the number of queues to " + queues + " or more");
+        }
         return change.getQueueCount() != 0 && change.getQueueCount() < queues
                 ? Optional.of("topic " + change.getName() + " has " + queues + " queues, and queues cannot be removed")
                 : Optional.empty();
@@ -80,8 +114,10 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
 
     /** Returns one request for each broker group that hosts the topic, by the group's name. */
     public SortedMap<String, AlterTopicRequest> requestsByBrokerGroup(long nowMillis) {
-        Iterator<Integer> grown = TopicPlacementPolicy.queueCountsAfterGrowth(queueCounts(), change.getQueueCount())
-                .iterator();
+        List<Integer> counts = isPriority(change.getType(), topicInfoByBrokerGroup.values())
+                ? Collections.nCopies(topicInfoByBrokerGroup.size(), change.getQueueCount())
+                : TopicPlacementPolicy.queueCountsAfterGrowth(queueCounts(), change.getQueueCount());
+        Iterator<Integer> grown = counts.iterator();
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
         topicInfoByBrokerGroup.forEach((where, topic) -> requests.put(
                 where,

@@ -1,0 +1,144 @@
+package io.argosy.cli.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.cli.ClusterPerClass;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.client.ArgosyAdmin;
+import io.argosy.client.GroupOptions;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.TopicDescription;
+import io.argosy.client.TopicOptions;
+import io.argosy.embedded.DevCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Sets and shows the settings of priority topics, expiry and deduplication in a cluster with two broker groups. */
+final class PriorityAndExpirySettingsTest extends ClusterPerClass {
+
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.start(
+                directory.resolve("data"), ports -> ports.alone().withGroups(2));
+    }
+
+    /** Returns the type, queue count and time to live of the topic in each of its broker groups. */
+    private List<String> settingsOf(String topic) throws IOException {
+        List<String> rows = new ArrayList<>();
+        for (JsonNode row : runOk("topic list -o json").items()) {
+            if (row.get("name").asText().equals(topic)) {
+                rows.add(row.get("type").asText() + " " + row.get("queues") + " "
+                        + row.path("ttlMillis").asLong());
+            }
+        }
+        return rows;
+    }
+
+    private Run apply(String yaml, String... options) throws IOException {
+        String file = Files.writeString(directory.resolve("cluster.yaml"), yaml).toString();
+        return run(Run.concat(Run.splitArgs("apply -f", file), options));
+    }
+
+    @Test
+    void everyBrokerGroupHasAllLevels() throws IOException {
+        runOk("topic create jobs --type priority --queues 3 --ttl 30s");
+        run("topic spread jobs --queues 2").assertErrContains("same number of queues");
+        runOk("topic spread jobs");
+        runOk("topic alter jobs --queues +1 --retention 9d");
+        assertThat(settingsOf("jobs")).containsExactly("priority 4 30000", "priority 4 30000");
+
+        runOk("topic alter jobs --queues 5 --broker-group g1");
+        run("topic describe jobs").assertErrContains("with --queues 5");
+        runOk("topic alter jobs --queues 256 --ttl none");
+        run("topic alter jobs --queues +1").assertErrContains("at most 256 levels");
+        assertThat(settingsOf("jobs")).containsExactly("priority 256 0", "priority 256 0");
+    }
+
+    @Test
+    void topicWithUnevenQueuesBecomesAPriorityTopicOnlyWithAQueueCount() throws IOException {
+        runOk("topic create uneven --queues 3 --groups 2");
+        run("topic alter uneven --type priority").assertErrContains("queues to 2 or more");
+        runOk("topic alter uneven --type priority --queues 2").assertErrContains("are now priority levels");
+        assertThat(settingsOf("uneven")).containsExactly("priority 2 0", "priority 2 0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "topic create bad --ttl 0s, from 1ms to 366d",
+        "topic create bad --ttl 999999999d, 1ms to 366d",
+        "topic create bad --dedup-window 59s, 1m to 24h",
+        "topic create bad --type lite, lite topics are not supported",
+        "topic create bad --type priority --groups 2, specify --queues",
+        "topic create %DLQ%bad --ttl 1m, dead-letter or retry topic",
+        "group create bad --priority-factor -1, from 0 to 100",
+        "group create bad --priority-factor 101, from 0 to 100",
+        "group create bad --if-expired drop, dead-letter or discard"
+    })
+    void invalidSettingIsRejectedWithItsCause(String command, String cause) {
+        assertThat(run(command).assertErrContains(cause).exitCode()).isNotZero();
+    }
+
+    @Test
+    void oneApplyReachesTheSettingsOfTheFile() throws IOException {
+        runOk("topic create converted --queues 4 --groups 2");
+        runOk("topic create grown --type priority --queues 2");
+        String yaml = """
+    topics:
+      converted: {type: priority, queues: 4}
+      grown: {groups: 2, queues: 3}
+      created: {type: priority, groups: 2, queues: 1, ttl: 1m, dedup-window: 1h}
+    groups: {filed: {priority-factor: 0, if-expired: discard}}
+    """;
+        apply(yaml.replace("queues: 4", "queues: 257"), "--dry-run").assertErrContains("at most 256 levels");
+        apply(yaml).assertSucceeded();
+
+        apply(yaml, "--check").assertSucceeded();
+        assertThat(settingsOf("converted")).containsExactly("priority 4 0", "priority 4 0");
+        assertThat(settingsOf("grown")).containsExactly("priority 3 0", "priority 3 0");
+        assertThat(settingsOf("created")).containsExactly("priority 1 60000", "priority 1 60000");
+        runOk("group alter filed --attempts 20").assertOutContains("priority factor 0, discards expired messages");
+        runOk("export").assertOutContains("ttl: 1m", "dedup-window: 1h", "priority-factor: 0", "if-expired: discard");
+    }
+
+    @Test
+    void javaAdminApiSetsAndReadsTheSettings() {
+        ArgosyAdmin admin = client.admin();
+        Duration hour = Duration.ofHours(1);
+        admin.createTopic(
+                "java", new TopicOptions().type(TopicOptions.Type.PRIORITY).ttl(hour));
+        admin.alterTopic("java", new TopicOptions().dedupWindow(hour));
+        admin.createGroup("java", new GroupOptions().priorityFactor(0).ifExpired(GroupOptions.IfExpired.DISCARD));
+
+        TopicDescription topic = admin.describeTopic("java").orElseThrow();
+        assertThat(topic.type()).isEqualTo(TopicOptions.Type.PRIORITY);
+        assertThat(topic.ttl()).contains(hour);
+        assertThat(topic.dedupWindow()).isEqualTo(hour);
+        var group = admin.describeGroup("java").orElseThrow().settings();
+        assertThat(group.priorityFactor()).isZero();
+        assertThat(group.ifExpired()).isEqualTo(GroupOptions.IfExpired.DISCARD);
+        admin.alterTopic("java", new TopicOptions().noTtl());
+        assertThat(admin.describeTopic("java").orElseThrow().ttl()).isEmpty();
+    }
+
+    @Test
+    void describeShowsTheQueuesOfAPullConsumerAndWhatDoesNotApplyToIt() {
+        runOk("topic create pulled --type priority --queues 2 --ttl 1h");
+        try (PullConsumer consumer = client.pullConsumer("puller").build()) {
+            consumer.subscribe("pulled");
+            await().untilAsserted(() -> {
+                assertThat(consumer.poll(Duration.ofMillis(10))).isEmpty();
+                run("group describe puller")
+                        .assertOutContains("[0, 1]", "do not get urgent messages first", "also get expired messages");
+            });
+        }
+    }
+}
