@@ -3,8 +3,6 @@ package io.argosy.broker.api;
 /** The reasons and alternatives that all protocols give when they reject a RocketMQ feature that Argosy lacks. */
 public final class UnsupportedFeatures {
 
-    public static final String PRIORITIES = "message priorities are not supported; use a topic for each priority";
-
     public static final String LITE_TOPICS =
             "lite topics are not supported; use tags, or the message groups of a FIFO topic";
 

@@ -69,7 +69,7 @@ final class ChangeRequestDecoder {
                     "topic undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.TOPIC)),
             new Operation(
                     "group undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.GROUP)),
-            new Operation("produce", 1, "-m -k --message-group", ChangeRequestDecoder::decodeSend),
+            new Operation("produce", 1, "-m -k --message-group --priority --ttl", ChangeRequestDecoder::decodeSend),
             new Operation("group alter", 1, "--priority-factor --if-expired", ChangeRequestDecoder::decodeAlterGroup),
             new Operation("group pause", 1, "--for --reason", ChangeRequestDecoder::decodePause),
             new Operation("group resume", 1, "", ChangeRequestDecoder::decodeResume),
@@ -187,7 +187,13 @@ final class ChangeRequestDecoder {
                 Message.builder(resourceName(), textOption("-m").getBytes(UTF_8));
         option("-k").ifPresent(message::keys);
         option("--message-group").ifPresent(message::messageGroup);
-        return new SendMessage(message.build(), Compression.NONE);
+        try {
+            Optional.ofNullable(intOption("--priority")).ifPresent(message::priority);
+            option("--ttl").ifPresent(text -> message.ttl(durationOption("--ttl")));
+            return new SendMessage(message.build(), Compression.NONE);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
     }
 
     private ClusterChange decodePause() {

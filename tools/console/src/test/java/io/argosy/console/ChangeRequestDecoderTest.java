@@ -20,6 +20,10 @@ class ChangeRequestDecoderTest {
     @ValueSource(
             strings = {
                 "topic create --queues 8 orders",
+                "topic create --type priority --ttl 30s jobs",
+                "topic alter --retention 1d --ttl none --dedup-window 1h jobs",
+                "group alter --priority-factor 80 --if-expired discard workers",
+                "produce --priority 2 --ttl 30s -m job jobs",
                 "produce -k=-5 -m -- orders",
                 "group pause --for 1h --reason=why billing",
                 "group seek --to-earliest --dry-run billing orders",
@@ -76,6 +80,8 @@ class ChangeRequestDecoderTest {
                 "group pause --for soon billing",
                 "topic create --queues many orders",
                 "topic create --queues 0 orders",
+                "produce --priority=-1 -m job jobs",
+                "produce --ttl 0s -m job jobs",
                 "produce orders"
             })
     void invalidValuesAreUsageErrors(String words) {

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.admin;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
+import io.argosy.broker.leader.share.QueueAssignmentCoordinator.Assignment;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -189,7 +190,6 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                                         .orElse(now)));
             }
         }
-        response.addAllWarnings(warningsForOffsetConsumers(found.get()));
         var assignments = dependencies.leader().assignmentCoordinator().assignments(request.getName());
         dependencies.consumeService().listOfflineFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
@@ -206,18 +206,20 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                         .setClientId(member.member())
                         .setTopic(member.topic())
                         .addAllQueueIds(member.queues().stream().boxed().toList())));
+                response.addAllWarnings(warningsForOffsetConsumers(found.get(), members));
                 call.respond(response.addAllFailing(messages).build());
             });
         });
     }
 
     /** Names the topics whose priorities or times to live have no effect, because the group reads them by offset. */
-    private List<String> warningsForOffsetConsumers(GroupView group) {
+    private List<String> warningsForOffsetConsumers(GroupView group, List<Assignment> assignments) {
         SortedSet<String> names =
                 new TreeSet<>(dependencies.leader().remotingGroups().topics(group.name()));
         group.queues().stream()
-                .filter(queue -> queue.pullOffset().isPresent())
+                .filter(queue -> queue.pullOffset().orElse(-1) >= queue.baseOffset())
                 .forEach(queue -> names.add(topicName(queue.topicId())));
+        assignments.forEach(assignment -> names.add(assignment.topic()));
         List<String> warnings = new ArrayList<>();
         names.stream()
                 .flatMap(name -> dependencies.topics().topic(name).stream())
@@ -227,7 +229,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                         warnings.add(subject
                                 + "do not get urgent messages first; use a gRPC or Argosy push or simple consumer");
                     }
-                    if (topic.defaultTtlMillis() != 0) {
+                    if (topic.defaultTtlMillis() != 0
+                            || dependencies.state().queues().hasExpiringMessages(topic.topicId())) {
                         warnings.add(
                                 subject + "also get expired messages; use a gRPC or Argosy push or simple consumer");
                     }

@@ -7,6 +7,8 @@ import io.argosy.broker.log.search.MessageSearchHit;
 import io.argosy.broker.log.search.MessageSearchQuery;
 import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
@@ -89,13 +91,16 @@ final class MessageSearchCommands {
     private final SearchLimiter userLimiter = new SearchLimiter(3);
 
     private final TopicCatalog topics;
+    private final QueueIndex queues;
     private final AdminDependencies.MessageLookup messages;
     private final AccessAuditor auditor;
 
     /** @param auditor records in the audit log which caller reads which topic */
-    MessageSearchCommands(TopicCatalog topics, AdminDependencies.MessageLookup messages, AccessAuditor auditor) {
+    MessageSearchCommands(
+            TopicCatalog topics, QueueIndex queues, AdminDependencies.MessageLookup messages, AccessAuditor auditor) {
         this.auditor = auditor;
         this.topics = topics;
+        this.queues = queues;
         this.messages = messages;
     }
 
@@ -214,6 +219,12 @@ final class MessageSearchCommands {
         if (history.message().isPresent() && missing.isEmpty()) {
             auditor.recordRead(operator.toProto(), redaction.topicNameIncludingDeleted(topicId));
         }
+        history.events().stream()
+                .map(MessageHistory.Event::position)
+                .filter(position -> position.topicId() == topicId && position.offset() >= 0)
+                .findFirst()
+                .flatMap(this::deadlineMillis)
+                .ifPresent(response::setExpiresMillis);
         Predicate<MessageHistory.QueuePosition> seen = position -> redaction.canSee(position.topicId());
         history.events().stream()
                 .filter(event -> seen.test(event.position())
@@ -223,6 +234,12 @@ final class MessageSearchCommands {
         history.groupStatuses().stream()
                 .filter(groupStatus -> seen.test(groupStatus.position()) && operator.canSeeGroup(groupStatus.group()))
                 .forEach(groupStatus -> response.addFates(toProto(groupStatus)));
+    }
+
+    private Optional<Long> deadlineMillis(MessageHistory.QueuePosition position) {
+        return queues.rangeAt(position.topicId(), position.queueId(), position.offset())
+                .map(range -> range.deadlineMillis((int) (position.offset() - range.baseOffset())))
+                .filter(millis -> millis != ConsecutiveMessageRange.NO_DEADLINE);
     }
 
     private <T> void respond(

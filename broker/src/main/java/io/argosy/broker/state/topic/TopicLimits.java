@@ -3,6 +3,7 @@ package io.argosy.broker.state.topic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public final class TopicLimits {
     /** As many levels as RabbitMQ allows. Each level adds a metric series for every consumer group. */
     public static final int PRIORITY_LEVELS_MAX = 256;
 
-    public static final Duration TTL_MAX = Duration.ofDays(366);
+    public static final Duration TTL_MAX = Duration.ofMillis(MessageAttributeRules.TTL_MILLIS_MAX);
 
     /** The automatic retries of every producer are deduplicated for this long. */
     public static final Duration DEDUP_WINDOW_MIN = Duration.ofMinutes(1);

@@ -40,6 +40,7 @@ class MessageSearchCommandsTest {
     private MessageSearchCommands commands(Supplier<MessageSearch.Page> search) {
         return new MessageSearchCommands(
                 leader.topics,
+                leader.state.queues(),
                 new AdminDependencies.MessageLookup() {
                     @Override
                     public MessageSearch.Page findMessages(MessageSearchQuery query) {

@@ -8,7 +8,10 @@ import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyAdmin;
+import io.argosy.client.ArgosyClient;
 import io.argosy.client.GroupOptions;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.TopicDescription;
 import io.argosy.client.TopicOptions;
@@ -16,6 +19,7 @@ import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -110,23 +114,32 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
     }
 
     @Test
-    void javaAdminApiSetsAndReadsTheSettings() {
-        ArgosyAdmin admin = client.admin();
-        Duration hour = Duration.ofHours(1);
-        admin.createTopic(
-                "java", new TopicOptions().type(TopicOptions.Type.PRIORITY).ttl(hour));
-        admin.alterTopic("java", new TopicOptions().dedupWindow(hour));
-        admin.createGroup("java", new GroupOptions().priorityFactor(0).ifExpired(GroupOptions.IfExpired.DISCARD));
+    void javaAdminApiSetsAndReadsTheSettings() throws IOException {
+        String secret = "the-secret-of-the-operator";
+        runOk(
+                "user create root --superuser --secret-from",
+                Files.writeString(directory.resolve("root"), secret).toString());
+        try (ArgosyClient root = TestClusters.clientBuilder(cluster.endpoints())
+                .accessKey("root", secret)
+                .build()) {
+            ArgosyAdmin admin = root.admin();
+            await().ignoreExceptions().until(() -> admin.describeTopic("java").isEmpty());
+            Duration hour = Duration.ofHours(1);
+            admin.createTopic(
+                    "java", new TopicOptions().type(TopicOptions.Type.PRIORITY).ttl(hour));
+            admin.alterTopic("java", new TopicOptions().dedupWindow(hour));
+            admin.createGroup("java", new GroupOptions().priorityFactor(0).ifExpired(GroupOptions.IfExpired.DISCARD));
 
-        TopicDescription topic = admin.describeTopic("java").orElseThrow();
-        assertThat(topic.type()).isEqualTo(TopicOptions.Type.PRIORITY);
-        assertThat(topic.ttl()).contains(hour);
-        assertThat(topic.dedupWindow()).isEqualTo(hour);
-        var group = admin.describeGroup("java").orElseThrow().settings();
-        assertThat(group.priorityFactor()).isZero();
-        assertThat(group.ifExpired()).isEqualTo(GroupOptions.IfExpired.DISCARD);
-        admin.alterTopic("java", new TopicOptions().noTtl());
-        assertThat(admin.describeTopic("java").orElseThrow().ttl()).isEmpty();
+            TopicDescription topic = admin.describeTopic("java").orElseThrow();
+            assertThat(topic.type()).isEqualTo(TopicOptions.Type.PRIORITY);
+            assertThat(topic.ttl()).contains(hour);
+            assertThat(topic.dedupWindow()).isEqualTo(hour);
+            var group = admin.describeGroup("java").orElseThrow().settings();
+            assertThat(group.priorityFactor()).isZero();
+            assertThat(group.ifExpired()).isEqualTo(GroupOptions.IfExpired.DISCARD);
+            admin.alterTopic("java", new TopicOptions().noTtl());
+            assertThat(admin.describeTopic("java").orElseThrow().ttl()).isEmpty();
+        }
     }
 
     @Test
@@ -140,5 +153,25 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
                         .assertOutContains("[0, 1]", "do not get urgent messages first", "also get expired messages");
             });
         }
+    }
+
+    @Test
+    void deadlineOfAMessageAndTheLagOfItsLevelAreShown() throws IOException {
+        runOk("topic create shown --type priority --queues 2 --ttl 1h");
+        runOk("group create viewer");
+        runOk("group seek viewer shown --to-earliest");
+        try (Producer producer = client.producer().build()) {
+            String id = producer.send(
+                            Message.builder("shown", new byte[1]).priority(1).build())
+                    .messageId();
+
+            JsonNode life = runOk("message explain -o json", id).json();
+            assertThat(Instant.parse(life.get("expiresAt").asText()))
+                    .isEqualTo(Instant.parse(life.at("/events/0/at").asText()).plusSeconds(3600));
+        }
+        JsonNode group = runOk("group describe viewer -o json").json();
+        assertThat(group.at("/queues/0/levelAgeMillis").asLong(-1)).isZero();
+        assertThat(group.at("/queues/1/levelAgeMillis").asLong()).isPositive();
+        assertThat(group.get("warnings")).isEmpty();
     }
 }
