@@ -2,12 +2,16 @@ package io.argosy.client;
 
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
 
 /** Selects the messages of a topic that a consumer receives. The broker evaluates the filter. Immutable. */
 public final class Filter {
 
     /** The filter that matches every message. */
     public static final Filter ALL = new Filter(FilterType.TAG, "*");
+
+    private static final Pattern WILDCARD_INSIDE_WORD = Pattern.compile("[^.][*#]|[*#][^.]");
 
     private final FilterType type;
     private final String expression;
@@ -29,6 +33,28 @@ public final class Filter {
     /** Returns a filter that matches messages whose properties satisfy an SQL92 condition. */
     public static Filter sql(String condition) {
         return new Filter(FilterType.SQL, condition);
+    }
+
+    /**
+     * Returns a filter that matches messages whose tag matches any of the patterns, as in a RabbitMQ topic exchange.
+     * Dots separate words, {@code *} is exactly one word, and {@code #} is zero or more, as in {@code orders.*.eu}. The
+     * result is the SQL92 condition {@code TAGS MATCHES 'pattern'}, which requires feature level 18.
+     *
+     * @throws IllegalArgumentException if there is no pattern, or one is empty or has a wildcard inside a word
+     */
+    public static Filter tagPattern(String... patterns) {
+        if (patterns.length == 0) {
+            throw new IllegalArgumentException("at least one tag pattern is required");
+        }
+        StringJoiner condition = new StringJoiner(" OR ");
+        for (String pattern : patterns) {
+            if (pattern.isEmpty() || WILDCARD_INSIDE_WORD.matcher(pattern).find()) {
+                throw new IllegalArgumentException("invalid tag pattern '" + pattern
+                        + "': it must not be empty, and * and #" + " must stand alone between dots, as in orders.*.eu");
+            }
+            condition.add("TAGS MATCHES '" + pattern.replace("'", "''") + "'");
+        }
+        return sql(condition.toString());
     }
 
     FilterExpression toProto() {

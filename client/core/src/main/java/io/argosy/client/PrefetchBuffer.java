@@ -803,6 +803,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
             // The server skips filtered and deleted messages, and returns the offset at which to continue.
             nextFetchOffset = Math.max(nextFetchOffset, next);
+            if (buffer.isEmpty()) {
+                position = nextFetchOffset;
+            }
             if (taken > 0) {
                 signalReady();
                 fetch();

@@ -3,6 +3,7 @@ package io.argosy.admin;
 import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
+import io.argosy.client.Filter;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
@@ -22,12 +23,15 @@ import org.jspecify.annotations.Nullable;
  * Reads the queues of a topic from a start position, each in order, without acknowledging messages or committing
  * offsets.
  *
- * <p>Tags are filtered here instead of on the broker, so that the read position of each queue is always known.
+ * <p>Tags are filtered here instead of on the broker, so that the read position of each queue is always known. With
+ * an SQL filter, the position passes skipped messages only when a long poll ends.
  */
 public final class TopicBrowser implements AutoCloseable {
 
     /** The consumer group for browsing messages. The protocol requires one, but no offset is ever committed for it. */
     public static final String READER_GROUP = "argosy-cli-reader";
+
+    private static final Duration SQL_LONG_POLL = Duration.ofMillis(500);
 
     /** Selects the offset at which reading starts in a queue. */
     public interface StartPosition {
@@ -45,6 +49,10 @@ public final class TopicBrowser implements AutoCloseable {
     private final RetryingClusterClient client;
     private final PullConsumer consumer;
     private final Set<String> tags;
+    private final boolean brokerFilters;
+    /** The sum of all read positions after the latest poll without messages. */
+    private long positionSum;
+
     private final long firstOffset;
     /** The end offset that each queue had when this browser was opened, until the queue is read that far. */
     private final Map<QueueRef, Long> unfinishedQueues = new HashMap<>();
@@ -57,12 +65,14 @@ public final class TopicBrowser implements AutoCloseable {
      * Starts reading.
      *
      * @param tags the tag expressions to match; empty for all messages
+     * @param sql the SQL filter for the broker to apply; empty for none
      * @param queue the queue to read; null for all queues
      */
     public TopicBrowser(
             RetryingClusterClient client,
             String topic,
             Set<String> tags,
+            String sql,
             StartPosition start,
             @Nullable Integer queue) {
         this.client = client;
@@ -78,7 +88,11 @@ public final class TopicBrowser implements AutoCloseable {
             throw CommandFailure.usage("topic " + topic + " has no queue " + queue + "; it has "
                     + (last == 0 ? "only queue 0" : "queues 0 to " + last));
         }
-        this.consumer = client.request(asked -> asked.pullConsumer(READER_GROUP).build());
+        this.consumer = client.request(asked -> {
+            PullConsumer.Builder builder = asked.pullConsumer(READER_GROUP);
+            return (sql.isEmpty() ? builder : builder.filter(Filter.sql(sql)).longPolling(SQL_LONG_POLL)).build();
+        });
+        this.brokerFilters = !sql.isEmpty();
         this.autoAssigner = queue == null
                 ? Optional.of(new NewQueueAutoAssigner(this::startOffset, consumer::assign))
                 : Optional.empty();
@@ -195,12 +209,14 @@ public final class TopicBrowser implements AutoCloseable {
         List<ReceivedMessage> messages = consumer.poll(timeout);
         if (messages.isEmpty()) {
             // The last offsets of a queue can lack their messages, if these were lost in a damaged backup.
-            unfinishedQueues.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
-            return Optional.empty();
+            removeFinishedQueues();
+            return brokerFilters && hasAdvanced() ? Optional.of(List.of()) : Optional.empty();
         }
         QueueRef queue = messages.get(0).queue();
         long end = unfinishedQueues.getOrDefault(queue, 0L);
-        if (messages.get(messages.size() - 1).queueOffset() + 1 >= end) {
+        if (brokerFilters) {
+            removeFinishedQueues();
+        } else if (messages.get(messages.size() - 1).queueOffset() + 1 >= end) {
             unfinishedQueues.remove(queue);
         }
         return Optional.of(messages.stream()
@@ -209,6 +225,16 @@ public final class TopicBrowser implements AutoCloseable {
                 .filter(message ->
                         tags.isEmpty() || message.tag().filter(tags::contains).isPresent())
                 .toList());
+    }
+
+    private void removeFinishedQueues() {
+        unfinishedQueues.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
+    }
+
+    private boolean hasAdvanced() {
+        long before = positionSum;
+        positionSum = consumer.assigned().stream().mapToLong(consumer::position).sum();
+        return positionSum != before;
     }
 
     @Override

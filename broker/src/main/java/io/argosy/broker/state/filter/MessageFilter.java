@@ -1,5 +1,6 @@
 package io.argosy.broker.state.filter;
 
+import io.argosy.broker.state.filter.SqlParser.Condition;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.MessageAttributeRules;
@@ -30,17 +31,17 @@ public final class MessageFilter {
     private final String text;
     private final Set<String> tags;
     private final int[] tagHashes;
-    private final Optional<SqlNode> condition;
+    private final Optional<Condition> condition;
 
     /** Further filters that are combined with this one by OR. Only a SQL92 filter can have them. */
     private final List<MessageFilter> alternatives;
 
-    private MessageFilter(String text, Set<String> tags, Optional<SqlNode> condition) {
+    private MessageFilter(String text, Set<String> tags, Optional<Condition> condition) {
         this(text, tags, condition, List.of());
     }
 
     private MessageFilter(
-            String text, Set<String> tags, Optional<SqlNode> condition, List<MessageFilter> alternatives) {
+            String text, Set<String> tags, Optional<Condition> condition, List<MessageFilter> alternatives) {
         this.alternatives = List.copyOf(alternatives);
         this.text = text;
         this.tags = tags;
@@ -117,6 +118,11 @@ public final class MessageFilter {
         return condition.isPresent();
     }
 
+    /** Returns whether the filter uses the operator MATCHES, which brokers below feature level 18 cannot parse. */
+    public boolean hasPattern() {
+        return condition.filter(Condition::hasPattern).isPresent();
+    }
+
     /** Returns the expression that {@link #ofTags} or {@link #ofSql} parses into an equal filter. */
     public String expression() {
         return condition.isPresent() ? text.substring(SQL_PREFIX.length()) : text;
@@ -154,8 +160,8 @@ public final class MessageFilter {
                 : message.tag().filter(tags::contains).isPresent();
     }
 
-    static boolean isTrueFor(SqlNode condition, MessagePropertyLookup message) {
-        return condition.evaluate(message) instanceof Boolean truth && truth;
+    static boolean isTrueFor(Condition condition, MessagePropertyLookup message) {
+        return condition.root().evaluate(message) instanceof Boolean truth && truth;
     }
 
     @Override

@@ -206,6 +206,14 @@ sealed interface SqlNode {
         }
     }
 
+    /** A MATCHES test. It is never unknown: a missing property has no words. */
+    record PatternMatch(Property property, WordPattern pattern, boolean negated) implements SqlNode {
+        @Override
+        public Object evaluate(MessagePropertyLookup message) {
+            return pattern.matches(message.get(property.name()).orElse("")) != negated;
+        }
+    }
+
     /** Compares two values; returns empty if they are not comparable. */
     private static Optional<Integer> compare(Object left, Object right) {
         if (left instanceof String text && right instanceof String other) {

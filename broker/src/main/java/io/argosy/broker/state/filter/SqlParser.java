@@ -15,7 +15,7 @@ import java.util.Set;
  * OR
  * AND
  * =  &lt;&gt;  IS [NOT] NULL
- * &gt;  &gt;=  &lt;  &lt;=  [NOT] BETWEEN  [NOT] IN  [NOT] CONTAINS | STARTSWITH | ENDSWITH
+ * &gt;  &gt;=  &lt;  &lt;=  [NOT] BETWEEN  [NOT] IN  [NOT] CONTAINS | STARTSWITH | ENDSWITH | MATCHES
  * +  -  NOT
  * </pre>
  * Thus {@code NOT a = 'x'} means {@code (NOT a) = 'x'}, as in Apache RocketMQ's broker.
@@ -32,12 +32,16 @@ final class SqlParser {
     private int position;
     private int nodeCount;
     private int depth;
+    private boolean hasPattern;
+
+    /** @param hasPattern whether the condition uses the operator MATCHES */
+    record Condition(SqlNode root, boolean hasPattern) {}
 
     private SqlParser(List<Token> tokens) {
         this.tokens = tokens;
     }
 
-    static SqlNode parse(String condition) {
+    static Condition parse(String condition) {
         if (condition.length() > LENGTH_MAX) {
             throw new IllegalFilterException(
                     "the condition has " + condition.length() + " characters, at most " + LENGTH_MAX + " are allowed");
@@ -47,7 +51,7 @@ final class SqlParser {
         if (parser.current().kind() != Kind.END) {
             throw parser.unexpected("AND, OR or the end");
         }
-        return root;
+        return new Condition(root, parser.hasPattern);
     }
 
     private SqlNode parseOr() {
@@ -107,14 +111,18 @@ final class SqlParser {
                 left = comparisonNode(left, ComparisonOperator.LESS_OR_EQUAL, parseUnary());
             } else {
                 boolean negated = operator.is("NOT");
-                String word = (negated ? tokens.get(position + 1) : operator).text();
-                if (!WORD_OPERATORS.contains(word)) {
+                Token token = negated ? tokens.get(position + 1) : operator;
+                // MATCHES is not a reserved word, because a property may have that name.
+                boolean isMatches = token.kind() == Kind.WORD && token.text().equalsIgnoreCase("MATCHES");
+                String word = isMatches ? "MATCHES" : token.text();
+                if (!isMatches && !WORD_OPERATORS.contains(word)) {
                     return left;
                 }
                 position += negated ? 2 : 1;
                 left = switch (word) {
                     case "BETWEEN" -> parseBetween(left, negated);
                     case "IN" -> parseIn(left, negated);
+                    case "MATCHES" -> parseMatches(left, negated);
                     default ->
                         countNode(new SqlNode.SubstringMatch(
                                 left, SubstringOperator.valueOf(word), parseStringLiteral(), negated));
@@ -166,6 +174,17 @@ final class SqlParser {
         } while (accept(","));
         expect(")");
         return countNode(new SqlNode.In(property, texts, negated));
+    }
+
+    private SqlNode parseMatches(SqlNode left, boolean negated) {
+        if (!(left instanceof SqlNode.Property property)) {
+            throw syntaxError("MATCHES must follow a property name, such as TAGS");
+        }
+        int quotePosition = current().position();
+        WordPattern pattern = WordPattern.parse(parseStringLiteral(), quotePosition);
+        nodeCount += pattern.words().size();
+        hasPattern = true;
+        return countNode(new SqlNode.PatternMatch(property, pattern, negated));
     }
 
     private SqlNode parseUnary() {

@@ -43,10 +43,11 @@ class SqlOracleTest {
             String condition = randomOrExpression(3);
             Map<String, String> message = randomMessageProperties();
 
-            Optional<SqlNode> ours = tryParse(condition);
+            Optional<SqlParser.Condition> ours = tryParse(condition);
             Optional<BooleanExpression> theirs = tryParseWithRocketMq(condition);
 
-            if (ours.isPresent() && dependsOnOperandOrder(ours.get(), name -> Optional.ofNullable(message.get(name)))) {
+            if (ours.isPresent()
+                    && dependsOnOperandOrder(ours.get().root(), name -> Optional.ofNullable(message.get(name)))) {
                 continue;
             }
             assertThat(ours.isPresent()).as(condition).isEqualTo(theirs.isPresent());
@@ -98,9 +99,11 @@ class SqlOracleTest {
             Map<String, String> message = randomMessageProperties();
             MessagePropertyLookup properties = name -> Optional.ofNullable(message.get(name));
 
-            Optional<Object> value = tryParse(first + word + second).map(node -> node.evaluate(properties));
+            Optional<Object> value =
+                    tryParse(first + word + second).map(parsed -> parsed.root().evaluate(properties));
 
-            assertThat(tryParse(second + mirrored + first).map(node -> node.evaluate(properties)))
+            assertThat(tryParse(second + mirrored + first)
+                            .map(parsed -> parsed.root().evaluate(properties)))
                     .as(first + word + second + " of " + message)
                     .isEqualTo(value);
             held += value.equals(Optional.of(true)) ? 1 : 0;
@@ -127,9 +130,9 @@ class SqlOracleTest {
             String first = "(" + randomOrExpression(2) + ")";
             String second = "(" + randomOrExpression(2) + ")";
             String word = random.nextBoolean() ? " OR " : " AND ";
-            Optional<SqlNode> condition = tryParse(first + word + second);
+            Optional<SqlParser.Condition> condition = tryParse(first + word + second);
             if (condition.isPresent()) {
-                SqlNode turned = SqlParser.parse(second + word + first);
+                SqlParser.Condition turned = SqlParser.parse(second + word + first);
                 Map<String, String> message = randomMessageProperties();
 
                 boolean holds = evaluate(condition.get(), message);
@@ -142,11 +145,11 @@ class SqlOracleTest {
         assertThat(held).isGreaterThan(CONDITION_COUNT / 100);
     }
 
-    private static boolean evaluate(SqlNode condition, Map<String, String> message) {
+    private static boolean evaluate(SqlParser.Condition condition, Map<String, String> message) {
         return MessageFilter.isTrueFor(condition, name -> Optional.ofNullable(message.get(name)));
     }
 
-    private static Optional<SqlNode> tryParse(String condition) {
+    private static Optional<SqlParser.Condition> tryParse(String condition) {
         try {
             return Optional.of(SqlParser.parse(condition));
         } catch (IllegalFilterException illegal) {

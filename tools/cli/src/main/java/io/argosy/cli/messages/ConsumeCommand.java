@@ -14,19 +14,17 @@ import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.groups.GroupPauseCheck;
 import io.argosy.cli.output.ProgressLine;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.Filter;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -48,6 +46,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "argosy consume orders --group billing --count 10",
+            "argosy consume events --where \"TAGS MATCHES 'orders.*.eu'\"",
             "argosy consume orders --from 1h --until-end -o jsonl"
         })
 public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
@@ -105,13 +104,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     + " when no more messages are available to the consumer group")
     private boolean untilEnd;
 
-    @Option(
-            names = {"-t", "--tag"},
-            paramLabel = "TAG",
-            description =
-                    "Include only messages with this tag, or with any tag in an expression such as 'a || b'. Can be"
-                            + " repeated")
-    private List<String> tags = new ArrayList<>();
+    @Mixin
+    private MessageFilterOptions filter = new MessageFilterOptions();
 
     @Option(
             names = "--from",
@@ -144,6 +138,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     @Override
     public Integer call() {
         connection.namespace(namespace);
+        filter.validate();
         CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
         CommandFailure.throwUsageErrorIf(
                 group != null && (startPosition != null || queue != null),
@@ -201,7 +196,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 ? MULTI_GROUP_POLL_TIMEOUT
                 : pollTimeout();
         try (SimpleConsumer consumer = client.simpleConsumer(name)
-                        .subscribe(topic, filter())
+                        .subscribe(topic, filter.toFilter())
                         .awaitDuration(await)
                         .build();
                 MessageLeaseRenewer renewer = new MessageLeaseRenewer(consumer);
@@ -277,17 +272,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         }
     }
 
-    private Filter filter() {
-        return tags.isEmpty()
-                ? Filter.ALL
-                : Filter.tags(tags.get(0), tags.subList(1, tags.size()).toArray(String[]::new));
-    }
-
     // --- reading without a consumer group
 
     private void browseTopic(
             RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
-        try (TopicBrowser browser = new TopicBrowser(client, topic, Set.copyOf(tags), start, queue)) {
+        try (TopicBrowser browser = new TopicBrowser(client, topic, filter.tags(), filter.sql(), start, queue)) {
             lastMessageNanos = System.nanoTime();
             while (consumedCount < count && !(untilEnd && browser.hasReadPreexistingMessages())) {
                 Optional<List<ReceivedMessage>> messages = browser.next(pollTimeout(), untilEnd);

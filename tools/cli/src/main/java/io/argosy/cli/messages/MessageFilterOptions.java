@@ -1,9 +1,11 @@
 package io.argosy.cli.messages;
 
 import io.argosy.admin.CommandFailure;
+import io.argosy.client.Filter;
 import io.argosy.proto.v1.FindMessagesRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Option;
 
 /** The {@code --where} and {@code --tag} options, which filter the messages of a topic. */
@@ -14,7 +16,8 @@ final class MessageFilterOptions {
             paramLabel = "CONDITION",
             description =
                     "Include only messages whose properties match this SQL filter, such as \"price > 5 AND region ="
-                            + " 'eu'\". The filter cannot test the body. To set a property, use 'argosy produce --property"
+                            + " 'eu'\" or \"TAGS MATCHES 'orders.#'\"."
+                            + " The filter cannot test the body. To set a property, use 'argosy produce --property"
                             + " price=9.5'")
     private String sqlFilter = "";
 
@@ -26,11 +29,30 @@ final class MessageFilterOptions {
                             + " repeated")
     private List<String> tags = new ArrayList<>();
 
-    void applyTo(FindMessagesRequest.Builder request) {
+    void validate() {
         if (!sqlFilter.isEmpty() && !tags.isEmpty()) {
             throw CommandFailure.usage(
                     "--where and --tag cannot be combined; to test the tag in --where, use the property TAGS");
         }
+    }
+
+    String sql() {
+        return sqlFilter;
+    }
+
+    Set<String> tags() {
+        return Set.copyOf(tags);
+    }
+
+    Filter toFilter() {
+        if (!sqlFilter.isEmpty()) {
+            return Filter.sql(sqlFilter);
+        }
+        return tags.isEmpty() ? Filter.ALL : Filter.tags(String.join(" || ", tags));
+    }
+
+    void applyTo(FindMessagesRequest.Builder request) {
+        validate();
         request.setSql(sqlFilter).setTags(String.join(" || ", tags));
     }
 }

@@ -16,6 +16,7 @@ import io.argosy.cli.TestClusters;
 import io.argosy.cli.output.StandardOutput;
 import io.argosy.cli.output.StandardOutput.Destination;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Filter;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
@@ -67,6 +68,22 @@ final class MessageCommandsTest extends ClusterPerClass {
         seen.replaceAll(line -> line.substring(line.indexOf("  ") + 2));
         rest.out().lines().forEach(line -> seen.add(parseJson(line).get("body").asText()));
         assertThat(seen).containsExactlyInAnyOrderElementsOf(lines(100));
+    }
+
+    @Test
+    void consumeWhereSelectsByPatternAndEndsAfterSkippedMessages() throws IOException {
+        String rows = "tag\norders.new.eu\norders.new.us\nrefunds\norders.eu\n";
+        runOk("produce routed --columns tag=tag,body=tag -f", writeFile(rows));
+        String condition = Filter.tagPattern("orders.*.eu", "refunds.#", "it's").toString();
+
+        for (String mode : List.of("--until-end", "--idle 100ms", "--group routing --count 2")) {
+            assertThat(messages(runOk("consume routed -o jsonl " + mode + " --where", condition)))
+                    .extracting(message -> message.get("body").asText())
+                    .containsExactlyInAnyOrder("orders.new.eu", "refunds");
+            run("consume routed " + mode + " --where", "TAGS MATCHES 'ord*'")
+                    .assertFailed(CliExitCodes.REJECTED, "wildcard inside a word");
+        }
+        run("consume routed --tag a --where", condition).assertFailed(CliExitCodes.USAGE, "cannot be combined");
     }
 
     @Test

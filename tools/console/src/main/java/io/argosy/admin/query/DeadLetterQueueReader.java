@@ -31,7 +31,7 @@ public final class DeadLetterQueueReader {
             Predicate<ReceivedMessage> wantsMore) {
         try (RetryingClusterClient client = config.client();
                 TopicBrowser browser =
-                        new TopicBrowser(client, ResourceNames.DEAD_LETTER_PREFIX + group, Set.of(), start, null)) {
+                        new TopicBrowser(client, ResourceNames.DEAD_LETTER_PREFIX + group, Set.of(), "", start, null)) {
             long lastReceivedNanos = System.nanoTime();
             while (!browser.hasReadPreexistingMessages()) {
                 Optional<List<ReceivedMessage>> next = browser.next(Duration.ofMillis(500), true);
