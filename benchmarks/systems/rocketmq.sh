@@ -1,14 +1,12 @@
 #!/usr/bin/env bash
 # Apache RocketMQ 5: one DLedger group of three brokers and a name server.
 # Variants: dledger; proxy (with its gRPC proxy in cluster mode, as a separate process, for the RocketMQ gRPC client).
-# `single COMMAND...` runs a command beside one small 5.3.3 broker, in a network namespace that has only loopback.
+# `single VERSION COMMAND...` runs a command beside one small broker, in a network namespace that has only loopback.
 . "$(dirname "$0")/common.sh"
 work=$BENCH_WORK/rocketmq pids=$work/pids data=$work/data
 namesrv=24400 grpc=24481
 port() { echo $((24400 + 10 * $1)); }
 peer() { echo $((24400 + 10 * $1 + 5)); }
-single_version=5.3.3
-single_lib=$work/lib-$single_version
 export ROCKETMQ_HOME=$work/home
 jvm=(-server -XX:+IgnoreUnrecognizedVMOptions -XX:-UseBiasedLocking -XX:-OmitStackTraceInFastThrow
   --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED
@@ -45,7 +43,7 @@ EOF
 # The broker of the side-by-side suite. Its settings are RocketMQ's defaults, except for addresses, file sizes, more
 # frequent transaction checks, three optional features, and limits that a busy machine would otherwise reach.
 start_single() {
-  local small=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${jvm[@]}" -cp "$single_lib/*")
+  local small=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${jvm[@]}" -cp "$work/lib-$1/*")
   mkdir -p "$work/logs" "$work/conf" "$work/tmp" "$data"
   printf 'listenPort=%s\nbindAddress=127.0.0.1\n' $namesrv >"$work/conf/namesrv.conf"
   cat >"$work/conf/1.conf" <<EOF
@@ -77,22 +75,26 @@ EOF
   launch rocketmq-1 "$work/logs/1.log" "$java" -Xmx768m -XX:MaxDirectMemorySize=1g "${small[@]}" -Duser.home="$work/home/1" \
     org.apache.rocketmq.broker.BrokerStartup -c "$work/conf/1.conf"
   wait_port "$(port 1)" "$work/logs/1.log"
+  # The scenarios of 5.3.3 use no gRPC. On a busy machine, the proxy needs more than one wait to generate its certificates.
+  [ "$1" = 5.3.3 ] || start_proxy DefaultCluster -Xmx512m "${small[@]}" || wait_port $grpc "$work/logs/proxy.log"
 }
 
+# start_proxy [CLUSTER JVM_OPTION...]
 start_proxy() {
+  [ $# -gt 0 ] || set -- RaftCluster -XX:+UseG1GC -Xms1g -Xmx1g -XX:MaxDirectMemorySize=1g "${jvm[@]}" -cp "$work/lib/*"
   mkdir -p "$work/home/conf"
   cat >"$work/conf/proxy.json" <<EOF
 {
-  "rocketMQClusterName": "RaftCluster",
-  "proxyClusterName": "RaftCluster",
+  "rocketMQClusterName": "$1",
+  "proxyClusterName": "$1",
   "namesrvAddr": "127.0.0.1:$namesrv",
   "proxyMode": "CLUSTER",
   "grpcServerPort": $grpc,
   "remotingListenPort": $((grpc - 1))
 }
 EOF
-  launch rocketmq-proxy "$work/logs/proxy.log" "$java" -XX:+UseG1GC -Xms1g -Xmx1g -XX:MaxDirectMemorySize=1g "${jvm[@]}" \
-    -Duser.home="$work/home/proxy" -cp "$work/lib/*" org.apache.rocketmq.proxy.ProxyStartup \
+  launch rocketmq-proxy "$work/logs/proxy.log" "$java" "${@:2}" \
+    -Duser.home="$work/home/proxy" org.apache.rocketmq.proxy.ProxyStartup \
     -pm cluster -pc "$work/conf/proxy.json"
   wait_port $grpc "$work/logs/proxy.log"
 }
@@ -133,9 +135,10 @@ case ${1:-} in
   proxy) start_proxy ;;
   single)
     shift
+    single_lib=$work/lib-$1
     if [ ! -f "$single_lib/.complete" ]; then
       mvn -B -q -f "$home/benchmarks/peers/rocketmq/pom.xml" dependency:copy-dependencies \
-        -Drocketmq.version=$single_version -DoutputDirectory="$single_lib" -DincludeScope=runtime
+        -Drocketmq.version="$1" -DoutputDirectory="$single_lib" -DincludeScope=runtime
       touch "$single_lib/.complete"
     fi
     # The replication port ignores bindAddress and listens on all interfaces, so the namespace has no other interface.
@@ -146,8 +149,8 @@ case ${1:-} in
     ip link set lo up
     "$0" wipe
     trap 'for name in $names; do stop_process "$name" KILL; done; rm -rf "$data"' EXIT
-    start_single
-    NAMESRV_ADDR=127.0.0.1:$namesrv BROKER_ADDR=127.0.0.1:$(port 1) "$@"
+    start_single "$1"
+    NAMESRV_ADDR=127.0.0.1:$namesrv BROKER_ADDR=127.0.0.1:$(port 1) GRPC_ADDR=127.0.0.1:$grpc "${@:2}"
     ;;
   stop) for name in $names; do stop_process "$name" TERM & done; wait ;;
   wipe) for name in $names; do stop_process "$name" KILL; done; rm -rf "$data" "$work/logs" "$work/home" "$work/conf" "$work/tmp" ;;

@@ -43,7 +43,7 @@ final class Operator {
         return brokerName;
     }
 
-    private static String environment(String name) {
+    static String environment(String name) {
         return Objects.requireNonNull(System.getenv(name), name);
     }
 

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * reflection for API that differs between them.
  *
  * <p>Arguments: the output file, {@code all} or {@code short}, and a regular expression that scenario names must match.
- * The environment names the servers in {@code NAMESRV_ADDR} and {@code BROKER_ADDR}, and an operator's credentials in
+ * The environment names the servers in {@code NAMESRV_ADDR}, {@code GRPC_ADDR} and {@code BROKER_ADDR}, and an operator's credentials in
  * {@code ACCESS_KEY} and {@code SECRET_KEY}.
  */
 public final class Suite {
@@ -57,7 +57,9 @@ public final class Suite {
     private static void runAll(Path output, boolean includeLong, String names) throws Exception {
         configureClientLibrary();
         Operator operator = new Operator();
-        List<Method> scenarios = CLASSES.stream()
+        List<Class<?>> classes =
+                Boolean.getBoolean("suite.priority") ? List.of(Class.forName("PriorityScenarios")) : CLASSES;
+        List<Method> scenarios = classes.stream()
                 .flatMap(type -> Stream.of(type.getDeclaredMethods()))
                 .filter(method -> method.isAnnotationPresent(Scenario.class))
                 .filter(method -> Settings.IS_VERSION_5

@@ -56,7 +56,8 @@ record Difference(
             for (String line : difference.argosyObservationLines) {
                 if (line.startsWith(version + ' ')) {
                     lines.add(line.substring(version.length() + 1));
-                } else if (Observations.CLIENT_VERSIONS.stream().noneMatch(line::startsWith)) {
+                } else if (Observations.CLIENT_VERSIONS.contains(version)
+                        && Observations.ALL_VERSIONS.stream().noneMatch(line::startsWith)) {
                     lines.add(line);
                 }
             }

@@ -11,11 +11,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The observations of one client version in the side-by-side suite: a value for each key {@code scenario/label}. */
 record Observations(Map<String, String> values) {
 
     static final List<String> CLIENT_VERSIONS = List.of("4.9.8", "5.3.3");
+
+    /** Runs only the scenarios of priority topics, which the other versions predate, against a broker of its version. */
+    static final String PRIORITY_VERSION = "5.5.1";
+
+    static final List<String> ALL_VERSIONS =
+            Stream.concat(CLIENT_VERSIONS.stream(), Stream.of(PRIORITY_VERSION)).toList();
 
     /** Tests run in the directory of their module. */
     static final Path DIRECTORY = Path.of("src/test/resources/side-by-side");

@@ -157,12 +157,12 @@ final class RemotingClientProcess implements AutoCloseable {
         };
     }
 
-    private static void fetchSpringLibraries() {
-        String pom = sourceDirectory().resolve("spring/pom.xml").toString();
-        String target = "-DoutputDirectory=" + libraryDirectory(SPRING);
-        String output = run(List.of("mvn", "-B", "-f", pom, "dependency:copy-dependencies", target));
+    /** Copies the dependencies of a POM to the version's library directory. */
+    static void fetchLibraries(Path pom, String version) {
+        String target = "-DoutputDirectory=" + libraryDirectory(version);
+        String output = run(List.of("mvn", "-B", "-f", pom.toString(), "dependency:copy-dependencies", target));
         if (!output.contains("BUILD SUCCESS")) {
-            throw new AssertionError("the Spring starter cannot be fetched:\n" + output);
+            throw new AssertionError("the libraries of " + version + " cannot be fetched:\n" + output);
         }
     }
 
@@ -170,7 +170,7 @@ final class RemotingClientProcess implements AutoCloseable {
         Path classes = TestCluster.workPath("classic-program-" + version);
         Path source = sourceDirectory().resolve(name + ".java");
         if (version.equals(SPRING)) {
-            fetchSpringLibraries();
+            fetchLibraries(sourceDirectory().resolve("spring/pom.xml"), SPRING);
         }
         try (Stream<Path> jars = Files.list(libraryDirectory(version))) {
             Files.createDirectories(classes);

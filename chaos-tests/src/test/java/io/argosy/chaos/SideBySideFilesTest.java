@@ -57,7 +57,7 @@ class SideBySideFilesTest {
 
     @Test
     void everyListedDifferenceDiffersFromRocketMq() throws IOException {
-        for (String version : Observations.CLIENT_VERSIONS) {
+        for (String version : Observations.ALL_VERSIONS) {
             Observations recorded = Observations.readRecorded(version);
 
             assertThat(Difference.observationsForVersion(version).values()).allSatisfy((key, value) -> {
@@ -69,7 +69,7 @@ class SideBySideFilesTest {
 
     @Test
     void noScenarioIsAborted() throws IOException {
-        for (String version : Observations.CLIENT_VERSIONS) {
+        for (String version : Observations.ALL_VERSIONS) {
             Observations all =
                     Observations.readRecorded(version).overriddenBy(Difference.observationsForVersion(version));
 

@@ -19,6 +19,19 @@ class SideBySideIT {
 
     @Test
     void behaviorMatchesRocketMqExceptForTheListedDifferences(@TempDir Path directory) throws Exception {
+        compareWithRecord("argosy", SuiteProgram.VERSIONS, directory);
+        for (String version : SuiteProgram.VERSIONS) {
+            assertThat(Observations.readRecorded(version).scenarios()).containsAll(SuiteProgram.SMOKE_SCENARIOS);
+        }
+    }
+
+    @Test
+    @LongRun
+    void priorityTopicsMatchRocketMqExceptForTheListedDifferences(@TempDir Path directory) throws Exception {
+        compareWithRecord("argosy-priority", List.of(Observations.PRIORITY_VERSION), directory);
+    }
+
+    private static void compareWithRecord(String name, List<String> versions, Path directory) throws Exception {
         CompletableFuture<Throwable> brokerFailure = new CompletableFuture<>();
         Map<String, Observations> observed;
         try (DevCluster cluster = DevCluster.startOnFreePorts(
@@ -26,14 +39,20 @@ class SideBySideIT {
             Superuser operator =
                     Superuser.create("operator", cluster.awaitReady().replicas());
             observed = SuiteProgram.run(
-                    "argosy",
+                    name,
+                    versions,
                     List.of(),
                     Map.of(
-                            "NAMESRV_ADDR", cluster.endpoints(),
+                            "NAMESRV_ADDR",
+                            cluster.endpoints(),
+                            "GRPC_ADDR",
+                            cluster.endpoints(),
                             "BROKER_ADDR",
-                                    "127.0.0.1:" + cluster.ports().replicas().get(0),
-                            "ACCESS_KEY", operator.name(),
-                            "SECRET_KEY", operator.secret()));
+                            "127.0.0.1:" + cluster.ports().replicas().get(0),
+                            "ACCESS_KEY",
+                            operator.name(),
+                            "SECRET_KEY",
+                            operator.secret()));
         }
 
         assertThat(brokerFailure).isNotDone();
@@ -41,7 +60,6 @@ class SideBySideIT {
         for (Map.Entry<String, Observations> run : observed.entrySet()) {
             String version = run.getKey();
             Observations rocketMq = Observations.readRecorded(version);
-            assertThat(rocketMq.scenarios()).containsAll(SuiteProgram.SMOKE_SCENARIOS);
             Observations expected = rocketMq.overriddenBy(Difference.observationsForVersion(version))
                     .filterScenarios(scenario -> scenario.matches(SuiteProgram.SCENARIO_REGEX)
                             && (LongRun.ENABLED || !rocketMq.isLongRunOnly(scenario)));

@@ -19,11 +19,17 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class SideBySideRocketMqIT {
 
-    private static final String GENERATED_FILE_HEADER =
-            "# Written by SideBySideRocketMqIT from a run against Apache RocketMQ 5.3.3. Do not edit.";
-
     @Test
     void recordedObservationsMatchRealRocketMq() throws Exception {
+        compareWithRecord("5.3.3", SuiteProgram.VERSIONS);
+    }
+
+    @Test
+    void priorityObservationsMatchRealRocketMq() throws Exception {
+        compareWithRecord(Observations.PRIORITY_VERSION, List.of(Observations.PRIORITY_VERSION));
+    }
+
+    private static void compareWithRecord(String brokerVersion, List<String> clientVersions) throws Exception {
         assumeTrue(hasNetworkNamespaces(), "SKIPPED: needs unshare, ip and permission to create a network namespace");
 
         String script = TestCluster.homePath("benchmarks/systems/rocketmq.sh").toString();
@@ -37,13 +43,14 @@ class SideBySideRocketMqIT {
                 "operator",
                 "SECRET_KEY",
                 "unchecked");
-        Map<String, Observations> observed = SuiteProgram.run("rocketmq", List.of(script, "single"), environment);
+        Map<String, Observations> observed = SuiteProgram.run(
+                "rocketmq-" + brokerVersion, clientVersions, List.of(script, "single", brokerVersion), environment);
 
         List<String> deviations = new ArrayList<>();
         for (Map.Entry<String, Observations> run : observed.entrySet()) {
             String version = run.getKey();
             if ("write".equals(System.getProperty("argosy.golden"))) {
-                rewriteRecordedObservations(version, run.getValue());
+                rewriteRecordedObservations(brokerVersion, version, run.getValue());
             }
             Observations recorded = Observations.readRecorded(version)
                     .filterScenarios(name -> name.matches(SuiteProgram.SCENARIO_REGEX));
@@ -58,13 +65,17 @@ class SideBySideRocketMqIT {
     }
 
     /** Keeps the observations of the scenarios that were not selected. */
-    private static void rewriteRecordedObservations(String version, Observations observed) throws IOException {
+    private static void rewriteRecordedObservations(String brokerVersion, String version, Observations observed)
+            throws IOException {
         List<String> lines = new ArrayList<>(Observations.readRecorded(version)
                 .filterScenarios(name -> !name.matches(SuiteProgram.SCENARIO_REGEX))
                 .overriddenBy(observed)
                 .lines());
         lines.sort(Comparator.comparing(Observations::scenarioOf));
-        lines.add(0, GENERATED_FILE_HEADER);
+        lines.add(
+                0,
+                "# Written by SideBySideRocketMqIT from a run against Apache RocketMQ " + brokerVersion
+                        + ". Do not edit.");
         Files.write(Observations.recordedObservationsFile(version), lines);
     }
 

@@ -46,7 +46,7 @@ final class SuiteProgram {
 
     private static final long TIMEOUT_MINUTES = LongRun.ENABLED ? 15 : 4;
 
-    private static final List<String> VERSIONS = LongRun.ENABLED ? Observations.CLIENT_VERSIONS : List.of("5.3.3");
+    static final List<String> VERSIONS = LongRun.ENABLED ? Observations.CLIENT_VERSIONS : List.of("5.3.3");
 
     /** Runs one Java program for each argument file at the same time, and fails if any fails. */
     private static final String RUN_ALL_SCRIPT = """
@@ -64,16 +64,25 @@ final class SuiteProgram {
      *
      * @param wrapper a command that starts the broker and then runs its remaining arguments; may be empty
      */
-    static Map<String, Observations> run(String broker, List<String> wrapper, Map<String, String> environment)
+    static Map<String, Observations> run(
+            String broker, List<String> versions, List<String> wrapper, Map<String, String> environment)
             throws IOException, InterruptedException {
         Path directory = TestCluster.homePath("chaos-tests/target/side-by-side").resolve(broker);
         RunDirectoryCleaner.delete(directory);
         Path classes = Files.createDirectories(directory.resolve("classes"));
         List<Path> sources = listFiles(Observations.DIRECTORY.resolve("program"));
         RemotingClientProcess.compile(sources, classPath(Observations.CLIENT_VERSIONS.get(0)), classes);
+        if (versions.contains(Observations.PRIORITY_VERSION)) {
+            Path priority = Observations.DIRECTORY.resolve("priority");
+            RemotingClientProcess.fetchLibraries(priority.resolve("pom.xml"), Observations.PRIORITY_VERSION);
+            RemotingClientProcess.compile(
+                    List.of(priority.resolve("PriorityScenarios.java")),
+                    classes + ":" + classPath(Observations.PRIORITY_VERSION),
+                    classes);
+        }
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(List.of("sh", "-c", RUN_ALL_SCRIPT, System.getProperty("java.home") + "/bin/java"));
-        for (String version : VERSIONS) {
+        for (String version : versions) {
             command.add(argumentFile(directory, classes, version).toString());
         }
         Path log = directory.resolve("output.log");
@@ -90,7 +99,7 @@ final class SuiteProgram {
             process.destroyForcibly();
         }
         Map<String, Observations> observed = new TreeMap<>();
-        for (String version : VERSIONS) {
+        for (String version : versions) {
             observed.put(version, Observations.read(directory.resolve(version + ".txt")));
         }
         return observed;
@@ -109,6 +118,7 @@ final class SuiteProgram {
                 "-Duser.home=" + userHome,
                 "-Djava.io.tmpdir=" + userHome,
                 "-Dsuite.timeoutSeconds=" + Long.getLong("argosy.scenarioTimeoutSeconds", 90),
+                "-Dsuite.priority=" + version.equals(Observations.PRIORITY_VERSION),
                 "-Dfile.encoding=UTF-8",
                 "-Dsuite.concurrency=" + (LongRun.ENABLED ? 10 : 3),
                 "-Dsuite.clientLog=" + System.getProperty("argosy.clientLog", "OFF"),
