@@ -165,7 +165,8 @@ public final class LeaderWiring {
         clients = new ClientRegistry(
                 dependencies.self.value(),
                 dependencies.nanoClock,
-                dependencies.memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
+                dependencies.memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS),
+                () -> state.features().disabledReason(Feature.TAG_PATTERNS));
         topicAccess = new TopicAccessChecker(state.topics(), fence.wrapAuthorizer(dependencies.authorizer));
         service = lifecycle.add(
                 "consuming",

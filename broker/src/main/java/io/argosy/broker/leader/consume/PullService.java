@@ -136,7 +136,7 @@ final class PullService implements PullByOffsetApi {
             this.topic = access.requireAuthorizedTopic(
                     context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.validateQueueId(topic, request.queue());
-            this.filter = request.filter().compile();
+            this.filter = consumeService.dependencies().liveness().compile(request.filter());
             this.usesRemotingProtocol = request.mode() == PullMode.REMOTING_CONSUMER;
             this.requestedOffset = ConsumeValidator.validateOffset(request.offset());
             this.nextOffset = requestedOffset;

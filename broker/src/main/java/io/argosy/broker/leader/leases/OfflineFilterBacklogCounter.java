@@ -104,7 +104,7 @@ public final class OfflineFilterBacklogCounter {
         long keepMillis = leases.deliverySettings().filterRetention(group).toMillis();
         long nowMillis = leases.clock().millis();
         for (RetainedFilter retained : stored) {
-            OfflineFilterTracker.parse(retained)
+            MessageFilter.ofRetained(retained)
                     .filter(filter -> !present.contains(filter)
                             && !OfflineFilterTracker.isExpired(retained.lastUsedMillis(), nowMillis, keepMillis))
                     .ifPresent(filter -> {

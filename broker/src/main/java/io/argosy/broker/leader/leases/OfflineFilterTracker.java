@@ -2,14 +2,12 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
-import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.filter.MessageFilter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -120,7 +118,7 @@ final class OfflineFilterTracker {
     private Map<MessageFilter, Long> storedFilters() {
         Map<MessageFilter, Long> stored = new HashMap<>();
         for (RetainedFilter kept : context.groupTable().retainedFilters(group, topicId)) {
-            parse(kept).ifPresent(filter -> stored.put(filter, kept.lastUsedMillis()));
+            MessageFilter.ofRetained(kept).ifPresent(filter -> stored.put(filter, kept.lastUsedMillis()));
         }
         return stored;
     }
@@ -148,15 +146,5 @@ final class OfflineFilterTracker {
 
     private static RetainedFilter toRetained(MessageFilter filter, long usedMillis) {
         return new RetainedFilter(filter.isSqlFilter(), filter.expression(), usedMillis);
-    }
-
-    /** Empty if this broker version considers the expression invalid, so that no client can be using it either. */
-    static Optional<MessageFilter> parse(RetainedFilter kept) {
-        try {
-            return Optional.of(
-                    kept.sql() ? MessageFilter.ofSql(kept.expression()) : MessageFilter.ofTags(kept.expression()));
-        } catch (IllegalFilterException e) {
-            return Optional.empty();
-        }
     }
 }

@@ -1,5 +1,8 @@
 package io.argosy.broker.leader.session;
 
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.state.filter.MessageFilter;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +25,20 @@ public interface ClientLiveness {
 
     /** Returns the live clients' filters for the topic; empty while some are unknown, as after a leader change. */
     Optional<Set<MessageFilter>> filters(String group, String topic);
+
+    /** Returns why the feature level does not allow a filter, which {@link #filters} then omits; empty if it does. */
+    default Optional<String> disabledReason(MessageFilter filter) {
+        return Optional.empty();
+    }
+
+    /** @throws BrokerError if a client's filter is invalid, or needs a higher feature level */
+    default MessageFilter compile(RawFilterExpression expression) {
+        MessageFilter filter = expression.compile();
+        disabledReason(filter).ifPresent(reason -> {
+            throw new BrokerError(ErrorCode.ILLEGAL_FILTER_EXPRESSION, reason);
+        });
+        return filter;
+    }
 
     /** Records that a consumer received messages, for the consumption rate that operators see. */
     default void recordReceived(String client, int messages) {}

@@ -36,6 +36,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -78,6 +79,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private final LongSupplier nanoClock;
     private final int selfId;
+    private final Supplier<Optional<String>> patternsDisabledReason;
     private final TopicListInterner topicListInterner;
     private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
@@ -109,6 +111,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * @param memory the memory limit to which the clients' topic lists are charged
      */
     public ClientRegistry(int selfId, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
+        this(selfId, nanoClock, memory, Optional::empty);
+    }
+
+    /** @param patternsDisabledReason why the feature level does not allow MATCHES in filters; empty once it does */
+    public ClientRegistry(
+            int selfId,
+            LongSupplier nanoClock,
+            LeaderMemoryBudget.Account memory,
+            Supplier<Optional<String>> patternsDisabledReason) {
+        this.patternsDisabledReason = patternsDisabledReason;
         this.selfId = selfId;
         this.nanoClock = nanoClock;
         this.topicListInterner = new TopicListInterner(memory);
@@ -373,7 +385,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                     return Optional.empty();
                 }
                 known.map(list -> list.filters().get(topic))
-                        .flatMap(SharedFilter::filter)
+                        .flatMap(this::usableFilter)
                         .ifPresent(filters::add);
             }
         }
@@ -605,17 +617,30 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 .flatMap(clientId ->
                         Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.subscriptions).stream()
                                 .flatMap(list -> list.filters().entrySet().stream())
-                                .filter(topic -> topic.getValue().filter().isEmpty())
+                                .filter(topic -> usableFilter(topic.getValue()).isEmpty())
                                 .sorted(Map.Entry.comparingByKey())
                                 .map(topic -> toInvalidFilter(clientId, topic.getKey(), topic.getValue())))
                 .limit(INVALID_FILTERS_MAX)
                 .toList();
     }
 
-    private static InvalidFilter toInvalidFilter(String clientId, String topic, SharedFilter filter) {
+    @Override
+    public Optional<String> disabledReason(MessageFilter filter) {
+        return filter.hasPattern() ? patternsDisabledReason.get() : Optional.empty();
+    }
+
+    private Optional<MessageFilter> usableFilter(SharedFilter shared) {
+        return shared.filter().filter(filter -> disabledReason(filter).isEmpty());
+    }
+
+    private InvalidFilter toInvalidFilter(String clientId, String topic, SharedFilter filter) {
         RawFilterExpression expression = filter.expression();
         return new InvalidFilter(
-                ClientKey.clientId(clientId), topic, expression.sql(), expression.text(), filter.problem());
+                ClientKey.clientId(clientId),
+                topic,
+                expression.sql(),
+                expression.text(),
+                filter.filter().flatMap(this::disabledReason).orElseGet(filter::problem));
     }
 
     /** Starts the grace period of a new leader, during which the other replicas report their clients. */

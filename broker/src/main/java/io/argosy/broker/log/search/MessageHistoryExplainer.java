@@ -6,8 +6,6 @@ import io.argosy.broker.log.search.MessageHistory.Event;
 import io.argosy.broker.log.search.MessageHistory.EventType;
 import io.argosy.broker.log.search.MessageHistory.GroupStatus;
 import io.argosy.broker.log.search.MessageHistory.QueuePosition;
-import io.argosy.broker.state.command.RetainedFilter;
-import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
@@ -159,20 +157,11 @@ public record MessageHistoryExplainer(
         Set<MessageFilter> filters =
                 new HashSet<>(filtersOf.apply(group, messages.sources().topics().nameOf(position.topicId())));
         progress.retainedFilters(group, position.topicId())
-                .forEach(kept -> parseFilter(kept).ifPresent(filters::add));
+                .forEach(kept -> MessageFilter.ofRetained(kept).ifPresent(filters::add));
         ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
             return List.of();
         }
         return filters.stream().map(MessageFilter::expression).sorted().toList();
-    }
-
-    private static Optional<MessageFilter> parseFilter(RetainedFilter kept) {
-        try {
-            return Optional.of(
-                    kept.sql() ? MessageFilter.ofSql(kept.expression()) : MessageFilter.ofTags(kept.expression()));
-        } catch (IllegalFilterException e) {
-            return Optional.empty();
-        }
     }
 }

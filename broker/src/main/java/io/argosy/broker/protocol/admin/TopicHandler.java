@@ -19,6 +19,7 @@ import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -175,6 +176,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         List<Subscriber> readers = request.getReadersList().stream()
                 .map(TopicProtoConverter::toSubscriber)
                 .toList();
+        boolean hasPattern = readers.stream()
+                .flatMap(reader -> reader.filters().stream())
+                .flatMap(kept -> MessageFilter.ofRetained(kept).stream())
+                .anyMatch(MessageFilter::hasPattern);
+        if (hasPattern && call.rejectIfDisabled(Feature.TAG_PATTERNS)) {
+            return;
+        }
         call.propose(
                 new ExtendTopicToBrokerGroup(
                         clock.millis(),

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.filter;
 
+import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.filter.SqlParser.Condition;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.wire.batch.BytesHash;
@@ -97,6 +98,15 @@ public final class MessageFilter {
             return ALL;
         }
         return new MessageFilter(SQL_PREFIX + stripped, Set.of(), Optional.of(SqlParser.parse(stripped)));
+    }
+
+    /** Empty if this broker version considers the expression invalid, so that no client can be using it either. */
+    public static Optional<MessageFilter> ofRetained(RetainedFilter kept) {
+        try {
+            return Optional.of(kept.sql() ? ofSql(kept.expression()) : ofTags(kept.expression()));
+        } catch (IllegalFilterException e) {
+            return Optional.empty();
+        }
     }
 
     /**
