@@ -39,4 +39,15 @@ public @interface ArgosyListener {
 
     /** The number of threads that call the method. The default is {@code argosy.listener.concurrency}. */
     String concurrency() default "";
+
+    /**
+     * The maximum number of messages per call, which makes the method a batch listener. Each parameter is then a
+     * {@code List} with one element per message, and the result applies to all of them. If a call fails or a body cannot
+     * be converted, the messages are retried singly, so that only the faulty message moves to the dead-letter queue.
+     * Without this attribute, a {@code List} parameter is the payload of one message.
+     */
+    String batchSize() default "";
+
+    /** How long a message waits for its batch to fill, such as {@code 1s}. Requires {@link #batchSize}; the default is 100 ms. */
+    String batchWait() default "";
 }

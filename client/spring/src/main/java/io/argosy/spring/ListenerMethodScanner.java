@@ -24,6 +24,7 @@ import org.springframework.beans.factory.BeanInitializationException;
 import org.springframework.beans.factory.config.BeanExpressionContext;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.expression.StandardBeanExpressionResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.NestedExceptionUtils;
@@ -47,6 +48,8 @@ record ListenerMethodScanner(
         ArgosyProperties.Listener defaults) {
 
     private static final Logger log = LoggerFactory.getLogger(ListenerMethodScanner.class);
+
+    private static final Duration BATCH_WAIT_DEFAULT = Duration.ofMillis(100);
 
     /**
      * Returns one consumer builder per listener annotation.
@@ -140,14 +143,27 @@ record ListenerMethodScanner(
             String concurrency = resolveExpression(listener.concurrency());
             PushConsumer.Builder consumer = client.pushConsumer(resolveExpression(listener.group()))
                     .subscribe(resolveExpression(listener.topic()), subscriptionFilterOf(listener))
-                    .concurrency(concurrency.isEmpty() ? defaults.concurrency() : parseConcurrency(concurrency))
+                    .concurrency(
+                            concurrency.isEmpty()
+                                    ? defaults.concurrency()
+                                    : parseCount(concurrency, "concurrency is a number of threads"))
                     .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
-                    .reportFailures(defaults.reportFailures())
-                    .listener(new ListenerMethod(
-                            bean,
-                            method,
-                            type,
-                            () -> new PayloadConverters(beans).forType(method.getParameterTypes()[0])));
+                    .reportFailures(defaults.reportFailures());
+            String batchSize = resolveExpression(listener.batchSize());
+            String batchWait = resolveExpression(listener.batchWait());
+            boolean batch = !batchSize.isEmpty();
+            ListenerMethod target =
+                    new ListenerMethod(bean, method, type, batch, new PayloadConverters(beans)::forType);
+            if (batch) {
+                consumer.batchListener(
+                        parseCount(batchSize, "batchSize is a number of messages"),
+                        batchWait.isEmpty() ? BATCH_WAIT_DEFAULT : DurationStyle.detectAndParse(batchWait),
+                        target::consumeBatch);
+            } else if (batchWait.isEmpty()) {
+                consumer.listener(target);
+            } else {
+                throw new IllegalArgumentException("batchWait requires batchSize");
+            }
             Binder.get(environment)
                     .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
                     .ifBound(consumer::closeTimeout);
@@ -171,11 +187,11 @@ record ListenerMethodScanner(
         return evaluated.toString().strip();
     }
 
-    private static int parseConcurrency(String concurrency) {
-        if (!concurrency.matches("\\d{1,9}")) {
-            throw new IllegalArgumentException("concurrency is a number of threads, not '" + concurrency + "'");
+    private static int parseCount(String text, String rule) {
+        if (!text.matches("\\d{1,9}")) {
+            throw new IllegalArgumentException(rule + ", not '" + text + "'");
         }
-        return Integer.parseInt(concurrency);
+        return Integer.parseInt(text);
     }
 
     private Filter subscriptionFilterOf(ArgosyListener listener) {

@@ -85,6 +85,16 @@ final class InvalidListenersTest {
         void on(String body) {}
     }
 
+    static final class BatchWithoutList {
+        @ArgosyListener(topic = "t", group = "g", batchSize = "5")
+        void on(List<String> bodies, ReceivedMessage message) {}
+    }
+
+    static final class WaitWithoutBatch {
+        @ArgosyListener(topic = "t", group = "g", batchWait = "1s")
+        void on(String body) {}
+    }
+
     static final class HeaderOnly {
         @ArgosyListener(topic = "t", group = "g")
         void on(@Header("country") String country) {}
@@ -101,6 +111,8 @@ final class InvalidListenersTest {
         return List.of(
                 arguments(new NoParameter(), "must take the message as its parameter"),
                 arguments(new TwoBodies(), "Only a ReceivedMessage may follow"),
+                arguments(new BatchWithoutList(), "each parameter must be a List"),
+                arguments(new WaitWithoutBatch(), "batchWait requires batchSize"),
                 arguments(new HeaderOnly(), "would receive the body"),
                 arguments(new Taking<MessageHeaders>() {}, "would receive the body"),
                 arguments(new Taking<Message>() {}, "is a message type"),

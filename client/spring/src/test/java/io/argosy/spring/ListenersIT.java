@@ -11,6 +11,7 @@ import io.argosy.client.Producer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.TopicOptions;
+import io.argosy.test.ArgosyCluster;
 import io.argosy.test.ArgosyTest;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -210,5 +211,65 @@ final class ListenersIT {
             assertThatThrownBy(() -> MessageTypes.rejectMessageAsPayload(again))
                     .hasMessageContaining("is a message type");
         }
+    }
+
+    abstract static class Inserter<T> {
+        @ArgosyListener(topic = "${topic}", group = "${topic}", batchSize = "4", batchWait = "${wait}")
+        void on(List<T> values, List<ReceivedMessage> messages) {
+            assertThat(messages).hasSameSizeAs(values);
+            insert(values);
+        }
+
+        abstract void insert(List<T> values);
+    }
+
+    @Test
+    void batchListenerGetsOneConvertedElementPerMessage() {
+        List<Shop.Item> cart = List.of(new Shop.Item("lamp", 1));
+        application
+                .withPropertyValues("topic=batched", "wait=10s")
+                .withBean(Inserter.class, () -> new Inserter<List<Shop.Item>>() {
+                    @Override
+                    void insert(List<List<Shop.Item>> carts) {
+                        notes.received.add(carts);
+                    }
+                })
+                .run(context -> {
+                    List<List<Shop.Item>> carts = List.of(cart, cart, cart, cart);
+                    carts.forEach(each -> send(context, "batched", each));
+
+                    awaitReceived(carts);
+                });
+    }
+
+    @Test
+    void poisonOrUnconvertibleMessageDoesNotDeadLetterTheRestOfItsBatch(ArgosyClient client, ArgosyCluster cluster) {
+        client.admin().createGroup("inserts", new GroupOptions().attempts(1));
+        Shop.Item lamp = new Shop.Item("lamp", 1);
+        Shop.Item desk = new Shop.Item("desk", 1);
+        Shop.Item poison = new Shop.Item("poison", 1);
+        application
+                .withPropertyValues("topic=inserts", "wait=500ms", "argosy.listener.auto-startup=false")
+                .withBean(Inserter.class, () -> new Inserter<Shop.Item>() {
+                    @Override
+                    void insert(List<Shop.Item> items) {
+                        if (items.contains(poison)) {
+                            throw new IllegalStateException("constraint violated");
+                        }
+                        notes.received.addAll(items);
+                    }
+                })
+                .run(context -> {
+                    List.of(lamp, "not JSON", poison, desk).forEach(each -> send(context, "inserts", each));
+                    context.getBean(ArgosyListeners.class).start();
+
+                    awaitReceived(lamp, desk);
+                    await().atMost(TIMEOUT)
+                            .until(() ->
+                                    client.admin().deadLetters("inserts", 4).size() >= 2);
+                });
+        assertThat(cluster.bodies("%DLQ%inserts"))
+                .hasSize(2)
+                .allMatch(body -> body.equals("not JSON") || body.contains("poison"));
     }
 }
