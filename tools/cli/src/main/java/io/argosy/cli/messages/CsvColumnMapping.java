@@ -30,6 +30,8 @@ final class CsvColumnMapping implements LineToMessageParser {
         KEY,
         GROUP,
         TAG,
+        ID,
+        PRIORITY,
         BODY;
 
         String label() {
@@ -68,7 +70,7 @@ final class CsvColumnMapping implements LineToMessageParser {
         Map<MessageField, String> mapping = new EnumMap<>(MessageField.class);
         String wrong = "invalid --columns '" + option
                 + "': use FIELD=HEADER pairs, such as key=id,body=item. The field 'body' is required. The"
-                + " fields 'key', 'tag' and 'group' (the message group) are optional. Each field may appear"
+                + " fields 'key', 'tag', 'id', 'priority' and 'group' (the message group) are optional. Each field may appear"
                 + " at most once";
         // Split only at commas that precede "field=", because a column header may itself contain commas.
         for (String pair : option.split(",(?= *\\w+ *=)", -1)) {
@@ -180,7 +182,16 @@ final class CsvColumnMapping implements LineToMessageParser {
         cell(cells, MessageField.KEY).ifPresent(message::keys);
         cell(cells, MessageField.TAG).ifPresent(message::tag);
         cell(cells, MessageField.GROUP).ifPresent(message::messageGroup);
+        cell(cells, MessageField.ID).ifPresent(message::id);
+        cell(cells, MessageField.PRIORITY)
+                .map(LineToMessageParser::parsePriority)
+                .ifPresent(message::priority);
         return message;
+    }
+
+    @Override
+    public boolean hasIds() {
+        return columnByField.containsKey(MessageField.ID);
     }
 
     /** Returns the field's value, or empty if the field has no column or its cell is empty. */

@@ -36,7 +36,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     /** The fields that the CLI exports. Those that {@link #parseLine} ignores describe only the original message. */
     private static final Pattern EXPORTED_FIELD = Pattern.compile(
             "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
-                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes");
+                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority");
 
     private static final int UNKNOWN_FIELDS_MAX = 20;
 
@@ -47,6 +47,22 @@ final class JsonLinesFormat implements LineToMessageParser {
     private static final int NON_BODY_BYTES_MAX = 1 << 20;
 
     private final SortedSet<String> unknownFields = new TreeSet<>();
+    private final boolean keepsIds;
+    private final boolean keepsQueues;
+
+    /**
+     * @param keepsIds whether each message gets the ID in its field {@code messageId}
+     * @param keepsQueues whether the messages of one source queue go to one queue
+     */
+    JsonLinesFormat(boolean keepsIds, boolean keepsQueues) {
+        this.keepsIds = keepsIds;
+        this.keepsQueues = keepsQueues;
+    }
+
+    @Override
+    public boolean hasIds() {
+        return keepsIds;
+    }
 
     @Override
     public int lineBytesMax() {
@@ -102,8 +118,15 @@ final class JsonLinesFormat implements LineToMessageParser {
         }
         fieldValue(read.path("tag"), "tag").ifPresent(message::tag);
         fieldValue(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
-        // Keep the messages of one source queue in one queue, so that they stay in order.
+        if (keepsIds) {
+            fieldValue(read.path("messageId"), "messageId").ifPresent(message::id);
+        }
+        Optional<String> priority = fieldValue(read.path("priority"), "priority");
+        priority.map(LineToMessageParser::parsePriority).ifPresent(message::priority);
+        // Keep the messages of one source queue in one queue, so that they stay in order. A priority selects its own
+        // queue.
         fieldValue(read.path("queueId"), "queueId")
+                .filter(queue -> keepsQueues && priority.isEmpty())
                 .ifPresent(queue ->
                         message.partitionKey(queue + read.path("brokerGroup").asText()));
         if (read.path("waits").asBoolean()) {
@@ -122,7 +145,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                 ? Optional.empty()
                 : Optional.of("these JSON fields were not imported: "
                         + ControlCharEscaper.escape(String.join(", ", unknownFields))
-                        + ". The fields of a message are body or bodyBase64, keys, tag, properties and messageGroup."
+                        + ". The fields of a message are body or bodyBase64, keys, tag, priority, properties and messageGroup."
                         + " To send each whole line as the body, omit --format");
     }
 

@@ -36,6 +36,20 @@ interface LineToMessageParser {
         return false;
     }
 
+    /** Returns whether the format gives each message an ID. */
+    default boolean hasIds() {
+        return false;
+    }
+
+    /** @throws CommandFailure if the text is not a priority */
+    static int parsePriority(String text) {
+        try {
+            return Integer.parseInt(text.strip());
+        } catch (NumberFormatException e) {
+            throw CommandFailure.usage("the line's priority must be a whole number from 0 to " + Integer.MAX_VALUE);
+        }
+    }
+
     /** Describes the content that {@link #parseLine} has ignored or may have misread so far, if any. */
     default Optional<String> warning() {
         return Optional.empty();
@@ -78,7 +92,7 @@ interface LineToMessageParser {
      */
     static LineToMessageParser of(String text) {
         if (text.toLowerCase(Locale.ROOT).matches("jsonl?")) {
-            return new JsonLinesFormat();
+            return new JsonLinesFormat(false, true);
         }
         CommandFailure.throwUsageErrorIf(
                 text.toLowerCase(Locale.ROOT).matches("[ct]sv"),
@@ -100,6 +114,8 @@ interface LineToMessageParser {
         private enum MessageField {
             KEY,
             MESSAGE_GROUP,
+            ID,
+            PRIORITY,
             BODY;
 
             String label() {
@@ -124,6 +140,8 @@ interface LineToMessageParser {
                 MessageField next = switch (two) {
                     case "%k" -> MessageField.KEY;
                     case "%g" -> MessageField.MESSAGE_GROUP;
+                    case "%i" -> MessageField.ID;
+                    case "%p" -> MessageField.PRIORITY;
                     case "%v" -> MessageField.BODY;
                     default -> null;
                 };
@@ -174,8 +192,9 @@ interface LineToMessageParser {
         }
 
         private static CommandFailure invalidFormat(String text, String rule) {
-            return CommandFailure.usage("invalid --format '" + text + "': " + rule
-                    + ". Use json, or the fields %k (key), %g (message group) and %v (body), such as '%k %v'");
+            return CommandFailure.usage(
+                    "invalid --format '" + text + "': " + rule
+                            + ". Use json, or the fields %k (key), %g (message group), %i (ID), %p (priority) and %v (body), such as '%k %v'");
         }
 
         @Override
@@ -218,17 +237,32 @@ interface LineToMessageParser {
             byte[] body = {};
             List<String> keys = new ArrayList<>();
             String group = "";
+            String id = "";
+            String priority = "";
             for (int i = 0; i < fields.size(); i++) {
                 MessageField part = fields.get(i).messageField;
                 switch (part) {
                     case KEY -> keys.add(CsvRowParser.decodeCell(values.get(i), part.label()));
                     case MESSAGE_GROUP -> group = CsvRowParser.decodeCell(values.get(i), part.label());
+                    case ID -> id = CsvRowParser.decodeCell(values.get(i), part.label());
+                    case PRIORITY -> priority = CsvRowParser.decodeCell(values.get(i), part.label());
                     case BODY -> body = values.get(i);
                 }
             }
             keys.removeIf(String::isEmpty);
             Message.Builder message = Message.builder(topic, body).keys(keys.toArray(String[]::new));
+            if (!id.isEmpty()) {
+                message.id(id);
+            }
+            if (!priority.isEmpty()) {
+                message.priority(parsePriority(priority));
+            }
             return group.isEmpty() ? message : message.messageGroup(group);
+        }
+
+        @Override
+        public boolean hasIds() {
+            return fields.stream().anyMatch(field -> field.messageField == MessageField.ID);
         }
 
         private List<byte[]> cells(byte[] row) {

@@ -14,7 +14,7 @@ final class MessageOutputTemplate {
 
     /** The fields for the help text. Percent signs are doubled, because picocli treats it as a format string. */
     static final String HELP =
-            "%%k key, %%g message group, %%v body, %%t time, %%i id, %%b broker group, %%q queue, %%o offset; \\t and \\n";
+            "%%k key, %%g message group, %%v body, %%t time, %%i id, %%p priority, %%b broker group, %%q queue, %%o offset; \\t and \\n";
 
     private static final Map<Character, Function<DisplayMessage, String>> FIELDS_BY_SPECIFIER = Map.of(
             'k', DisplayMessage::keys,
@@ -22,6 +22,7 @@ final class MessageOutputTemplate {
             'v', message -> message.content().bodyText().orElseGet(message::singleLineBody),
             't', message -> message.storedAt().toString(),
             'i', DisplayMessage::id,
+            'p', message -> message.content().priority().map(String::valueOf).orElse(""),
             'b', DisplayMessage::brokerGroup,
             'q', message -> Integer.toString(message.queueId()),
             'o', message -> Long.toString(message.offset().orElse(0L)));

@@ -46,6 +46,10 @@ final class MessagePrinter {
         // name. A topic can gain a broker group while it is being read.
         showsBrokerGroup |= !firstBrokerGroup.equals(message.brokerGroup());
         return (showsBrokerGroup ? message.brokerGroup() + ":" : "") + message.queueId() + "/"
-                + message.offset().orElse(-1L) + "  " + body + System.lineSeparator();
+                + message.offset().orElse(-1L) + "  "
+                + message.content()
+                        .priority()
+                        .map(priority -> "[priority " + priority + "]  ")
+                        .orElse("") + body + System.lineSeparator();
     }
 }

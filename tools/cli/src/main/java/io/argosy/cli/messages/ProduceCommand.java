@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.PrimitiveIterator;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -50,7 +51,9 @@ import picocli.CommandLine.Parameters;
         footer = {
             "argosy produce orders -m 'first order' --key order-1",
             "argosy produce orders --file orders.csv --columns key=id,body=item",
-            "argosy produce reminders -m 'call back' --after 10m"
+            "argosy produce reminders -m 'call back' --after 10m",
+            "argosy produce jobs -m 'page the engineer' --priority 9 --ttl 30s",
+            "argosy produce orders --file orders.csv --columns id=number,body=item --producer-name import"
         })
 public final class ProduceCommand extends ClusterClientCommand implements Callable<Integer> {
 
@@ -90,7 +93,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             names = "--format",
             paramLabel = "FORMAT",
             description = "With --file: layout of each line (default: %%v). In the layout, %%k is the key, %%g is"
-                    + " the message group, %%v is the body and \\t is a tab. For example, '%%k %%v' reads a key,"
+                    + " the message group, %%i is the message ID, %%p is the priority,"
+                    + " %%v is the body and \\t is a tab. For example, '%%k %%v' reads a key,"
                     + " a space and the body. Fields separated by commas, semicolons or tabs can be quoted as in"
                     + " CSV. Use the value 'json' to read the output of 'argosy consume -o jsonl'; the messages of"
                     + " one source queue then go to one queue, in order")
@@ -100,7 +104,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             names = "--columns",
             paramLabel = "PART=TITLE[,...]",
             description = "With --file: read a CSV file that has a header row. Map message fields to columns with"
-                    + " FIELD=HEADER pairs, such as key=id,body=item. The fields are body, key, tag and group"
+                    + " FIELD=HEADER pairs, such as key=id,body=item. The fields are body, key, tag, id, priority and group"
                     + " (the message group)")
     private @Nullable String columns;
 
@@ -136,6 +140,34 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                     "Message group, for FIFO topics. Messages of the same message group are delivered in order, one at a"
                             + " time")
     private @Nullable String messageGroup;
+
+    @Option(
+            names = "--priority",
+            paramLabel = "N",
+            description =
+                    "Priority of the message, for priority topics. The lowest priority is 0; higher is more urgent")
+    private @Nullable Integer priority;
+
+    @Option(
+            names = "--ttl",
+            paramLabel = "DURATION",
+            description =
+                    "Time to live, such as 30s, counted from when the message becomes deliverable. Push and simple"
+                            + " consumers never receive an expired message (default: the topic's time to live)")
+    private @Nullable Duration ttl;
+
+    @Option(
+            names = "--producer-name",
+            paramLabel = "NAME",
+            description =
+                    "Send with your own message IDs under this name. An ID that was stored under the same name and user"
+                            + " within the topic's deduplication window is acknowledged but not stored again, so an interrupted import can be"
+                            + " run again. The IDs come from --id, from %%i in --format, from the field id in --columns, or from the JSON"
+                            + " field messageId")
+    private @Nullable String producerName;
+
+    @Option(names = "--id", paramLabel = "ID", description = "With -m and --producer-name: the message ID")
+    private @Nullable String id;
 
     @ArgGroup
     private @Nullable DeliveryTimeOptions deliveryTimeOptions;
@@ -219,6 +251,9 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         if (format != null) {
             CommandFailure.throwUsageErrorIf(source.file == null, "--format requires --file");
             lineFormat = LineToMessageParser.of(format);
+            if (lineFormat instanceof JsonLinesFormat) {
+                lineFormat = new JsonLinesFormat(producerName != null, priority == null);
+            }
         }
         CommandFailure.throwUsageErrorIf(
                 columns != null && (source.file == null || format != null),
@@ -229,6 +264,10 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                     "--after must be at most " + DELAY_MAX.toDays() + "d");
             dueTime = deliveryTimeOptions.time();
         }
+        CommandFailure.throwUsageErrorIf(
+                id != null && source.text == null, "--id requires -m, because each message needs an ID of its own");
+        // Reject invalid options once, and not for every line.
+        var unused = withOptions(() -> Message.builder(topic, new byte[1]));
         if (source.text != null && !oneWay) {
             return sendOne(source.text);
         }
@@ -280,33 +319,72 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     private int send(BulkMessageSender.BodySource bodies) {
+        requireIdsWithProducerName();
         startNanos = System.nanoTime();
         return oneWay ? sendOneWay(bodies) : sendMany(bodies);
     }
 
+    private void requireIdsWithProducerName() {
+        boolean hasIds = id != null || lineFormat.hasIds();
+        CommandFailure.throwUsageErrorIf(
+                hasIds && producerName == null,
+                "message IDs require --producer-name, under which they are deduplicated");
+        CommandFailure.throwUsageErrorIf(
+                !hasIds && producerName != null,
+                "--producer-name requires message IDs: use --id, %i in --format, id in --columns, or --format json");
+    }
+
     private int sendOne(String text) {
-        connection.printResult(new SendMessage(buildMessage(text.getBytes(UTF_8)), compression)
+        requireIdsWithProducerName();
+        connection.printResult(new SendMessage(buildMessage(text.getBytes(UTF_8)), this::configure)
                 .send(connection.config(), connection::printNote));
         return CliExitCodes.OK;
     }
 
     private Producer producer(RetryingClusterClient client) {
-        return client.producer().compression(compression).build();
+        return configure(client.producer()).build();
+    }
+
+    private Producer.Builder configure(Producer.Builder producer) {
+        try {
+            Optional.ofNullable(producerName).ifPresent(producer::name);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("invalid --producer-name: " + e.getMessage());
+        }
+        return producer.compression(compression);
     }
 
     private Message buildMessage(byte[] line) {
-        Message.Builder message = lineFormat.parseLine(topic, line).keys(keys.toArray(String[]::new));
+        Message message = withOptions(() -> lineFormat.parseLine(topic, line));
+        CommandFailure.throwUsageErrorIf(producerName != null && message.id().isEmpty(), "the line has no message ID");
         linesWithExtraCells += lineFormat.hasExtraCells(line) ? 1 : 0;
+        return message;
+    }
+
+    /** @throws CommandFailure if the builder rejects a value of the line or of an option */
+    private Message withOptions(Supplier<Message.Builder> line) {
+        try {
+            return applyOptions(line.get()).build();
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Message.Builder applyOptions(Message.Builder message) {
+        message.keys(keys.toArray(String[]::new));
         Optional.ofNullable(tag).ifPresent(message::tag);
         properties.forEach(message::property);
         Optional.ofNullable(partitionKey).ifPresent(message::partitionKey);
         Optional.ofNullable(queue).ifPresent(message::queueIndex);
         Optional.ofNullable(messageGroup).ifPresent(message::messageGroup);
+        Optional.ofNullable(priority).ifPresent(message::priority);
+        Optional.ofNullable(ttl).ifPresent(message::ttl);
+        Optional.ofNullable(id).ifPresent(message::id);
         dueTime.ifPresent(message::deliverAt);
         if (deliveryTimeOptions != null && deliveryTimeOptions.delay != null) {
             message.deliverAfter(deliveryTimeOptions.delay);
         }
-        return message.build();
+        return message;
     }
 
     private int sendMany(BulkMessageSender.BodySource bodies) {

@@ -43,6 +43,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
@@ -84,6 +85,43 @@ final class MessageCommandsTest extends ClusterPerClass {
                     .assertFailed(CliExitCodes.REJECTED, "wildcard inside a word");
         }
         run("consume routed --tag a --where", condition).assertFailed(CliExitCodes.USAGE, "cannot be combined");
+    }
+
+    @Test
+    void exportAndImportKeepPriorityTtlAndId() throws IOException {
+        runOk("topic create ranked --type priority --queues 3");
+        runOk("topic create ranked-copy --type priority --queues 3");
+        runOk("produce ranked -m a --priority 2 --ttl 1h --producer-name p --id 1")
+                .assertOutContains("stored 1 in");
+        runOk("produce ranked --producer-name p --format %i,%p,%v -f", writeFile("1,2,again\n2,0,b"));
+        run(
+                        "produce ranked --producer-name p --columns id=n,priority=p,body=b -f",
+                        writeFile("n,p,b\n,1,x\n4,-1,x\n5,high,x\n3,1,c"))
+                .assertFailed(CliExitCodes.PARTIAL, "3 of 4 messages failed", "line 2: the line has no message ID");
+
+        String exported = writeFile(export("ranked").out());
+        runOk("produce ranked-copy --format json --producer-name p -f", exported);
+        runOk("produce ranked-copy --format json --producer-name p -f", exported);
+
+        assertThat(messages(export("ranked-copy")))
+                .extracting(message ->
+                        message.get("messageId").asText() + message.get("body").asText() + message.get("priority") + " "
+                                + message.at("/properties/ARGOSY_TTL_MS").asText("none"))
+                .containsExactlyInAnyOrder("1a2 3600000", "2b0 none", "3c1 none");
+        runOk("produce ranked --format json --priority 0 -f", writeFile("{\"queueId\":1,\"body\":\"d\"}"));
+        runOk("consume ranked --until-end").assertOutContains("2/0  [priority 2]  a", "0/1  [priority 0]  d");
+    }
+
+    @Test
+    void invalidPriorityTtlOrIdOptionIsAUsageError() {
+        Map.of(
+                        "-n 2 --priority -1", "priority",
+                        "-n 2 --priority 1 --after 1m", "cannot have a delay",
+                        "-n 2 --ttl 0s", "time to live",
+                        "-n 2 --id 1 --producer-name p", "--id requires -m",
+                        "-n 2 --producer-name p", "requires message IDs",
+                        "-m a --id 1", "require --producer-name")
+                .forEach((options, cause) -> run("produce unsent " + options).assertFailed(CliExitCodes.USAGE, cause));
     }
 
     @Test

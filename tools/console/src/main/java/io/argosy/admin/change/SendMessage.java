@@ -20,12 +20,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** Sends one message, and waits until a majority of the replicas has stored it. */
-public record SendMessage(Message message, Compression compression) implements ClusterChange {
+public record SendMessage(Message message, UnaryOperator<Producer.Builder> producerSettings) implements ClusterChange {
 
     /** Short, because a machine that sends messages may be unable to reach the admin ports. */
     private static final Duration DELETED_TOPIC_LOOKUP_TIMEOUT = Duration.ofSeconds(3);
+
+    public SendMessage(Message message, Compression compression) {
+        this(message, producer -> producer.compression(compression));
+    }
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
@@ -38,7 +43,7 @@ public record SendMessage(Message message, Compression compression) implements C
         try (RetryingClusterClient client = cluster.client()) {
             Optional<String> created = topicToAutoCreate(client, topic, cluster);
             SendReceipt receipt;
-            try (Producer producer = client.producer().compression(compression).build()) {
+            try (Producer producer = producerSettings.apply(client.producer()).build()) {
                 receipt = producer.send(message);
             } catch (ArgosyException e) {
                 throw toCliFailure(e, topic, cluster);
@@ -57,13 +62,13 @@ public record SendMessage(Message message, Compression compression) implements C
     }
 
     /** @param multiGroup whether the topic spans several broker groups, so that the text must name one */
-    private static String describe(SendReceipt receipt, boolean multiGroup) {
+    private String describe(SendReceipt receipt, boolean multiGroup) {
         if (receipt.recallHandle().isPresent()) {
             return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "
                     + receipt.recallHandle().get() + "'";
         }
         String queue = receipt.queue().queueId() < 0
-                ? "the queue of its message group"
+                ? "the queue of its " + (message.priority().isPresent() ? "priority" : "message group")
                 : "queue " + receipt.queue().queueId();
         return "stored " + receipt.messageId() + " in " + queue
                 + (multiGroup ? " of broker group " + receipt.queue().group() : "") + " at offset "

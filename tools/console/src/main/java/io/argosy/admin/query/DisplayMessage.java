@@ -55,6 +55,7 @@ public record DisplayMessage(
             Optional<Integer> attempt,
             Optional<String> tag,
             Optional<String> messageGroup,
+            Optional<Integer> priority,
             Optional<String> traceParent,
             Collection<String> keys,
             Map<String, String> properties,
@@ -68,6 +69,7 @@ public record DisplayMessage(
                 .json("deliveryAttempt", Content::attempt)
                 .json("tag", Content::tag)
                 .json("messageGroup", Content::messageGroup)
+                .json("priority", Content::priority)
                 .json("traceParent", Content::traceParent)
                 .json("keys", Content::keys)
                 .json("properties", Content::properties)
@@ -85,6 +87,7 @@ public record DisplayMessage(
                     Optional.empty(),
                     system.hasTag() ? Optional.of(system.getTag()) : Optional.empty(),
                     system.hasMessageGroup() ? Optional.of(system.getMessageGroup()) : Optional.empty(),
+                    system.hasPriority() ? Optional.of(system.getPriority()) : Optional.empty(),
                     traceParent(message),
                     system.getKeysList(),
                     message.getUserPropertiesMap(),
@@ -181,6 +184,7 @@ public record DisplayMessage(
                         Optional.of(message.deliveryAttempt()),
                         message.tag(),
                         message.messageGroup(),
+                        message.priority().stream().boxed().findFirst(),
                         Optional.empty(),
                         message.keys(),
                         message.properties(),
