@@ -192,7 +192,8 @@ public final class ArgosyCluster implements AutoCloseable {
     /**
      * Advances the cluster's clock by the given time. When this method returns, the delayed messages that became due
      * are in their topics, and messages past their retention are deleted. Message leases and retry delays no longer
-     * than {@code time} have expired. Status checks for open transactions follow shortly afterward. Connections, long
+     * than {@code time} have expired, and so have times to live and deduplication windows.
+     * Status checks for open transactions follow shortly afterward. Connections, long
      * polls, timeouts and elections still use real time.
      *
      * @throws IllegalArgumentException if the time is negative, or the clock would be advanced by more than 50 years in

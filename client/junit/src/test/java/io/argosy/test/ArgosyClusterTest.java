@@ -63,6 +63,49 @@ final class ArgosyClusterTest {
     }
 
     @Test
+    void advancingTimeExpiresMessages() {
+        cluster.createTopic("offers", TopicOptions.Type.PRIORITY);
+        producer.send(Message.builder("offers", new byte[1]).priority(0).build());
+        producer.send(
+                Message.builder("offers", new byte[1]).priority(1).ttl(HOUR).build());
+        producer.send(Message.builder("offers", new byte[1])
+                .priority(2)
+                .ttl(TEN_MINUTES)
+                .build());
+
+        cluster.advanceTime(TEN_MINUTES);
+
+        SimpleConsumer consumer =
+                client.simpleConsumer("offering").subscribe("offers").build();
+        assertThat(receive(consumer).priority()).hasValue(1);
+        assertThat(receive(consumer).priority()).hasValue(0);
+        eventually()
+                .untilAsserted(() ->
+                        assertThat(client.admin().deadLetters("offering", 10)).hasSize(1));
+    }
+
+    @Test
+    void chosenIdIsDeduplicatedAcrossALeaderKillUntilTimeAdvancesPastTheWindow() {
+        sendFromNewRelay("first");
+        cluster.killLeader();
+        sendFromNewRelay("duplicate");
+        cluster.advanceTime(HOUR);
+        sendFromNewRelay("later");
+
+        assertThat(cluster.bodies("outbox")).containsExactly("first", "later");
+    }
+
+    private void sendFromNewRelay(String body) {
+        try (Producer relay = client.producer()
+                .name("relay")
+                .deliveryTimeout(TIMEOUT.multipliedBy(2))
+                .build()) {
+            relay.send(
+                    Message.builder("outbox", body.getBytes(UTF_8)).id("row-1").build());
+        }
+    }
+
+    @Test
     void advancingTimeExpiresLeasesAndRetryDelays() {
         producer.send(message("leased", "one"));
         SimpleConsumer consumer = client.simpleConsumer("leasing")

@@ -98,6 +98,7 @@ public final class ArgosyAutoConfiguration {
                 .compression(wanted.compression())
                 .deliveryTimeout(wanted.deliveryTimeout())
                 .buffer(wanted.buffer().toBytes(), wanted.maxBlock());
+        Optional.ofNullable(wanted.name()).ifPresent(producer::name);
         checker.addTo(producer, wanted.transactionTopics());
         return producer.build();
     }

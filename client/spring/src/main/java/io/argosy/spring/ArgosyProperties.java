@@ -85,6 +85,7 @@ public record ArgosyProperties(
      * @param buffer Maximum total size of the messages that are accepted and not yet acknowledged.
      * @param maxBlock How long a send waits for space in the buffer.
      * @param transactionTopics Topics for which the TransactionChecker bean answers status checks from startup.
+     * @param name Name under which the message IDs that the application chooses are deduplicated.
      */
     public record Producer(
             @DefaultValue("1ms") Duration linger,
@@ -92,9 +93,27 @@ public record ArgosyProperties(
             @DefaultValue("30s") Duration deliveryTimeout,
             @DefaultValue("64MB") DataSize buffer,
             @DefaultValue("30s") Duration maxBlock,
-            @DefaultValue List<String> transactionTopics) {
+            @DefaultValue List<String> transactionTopics,
+            @Nullable String name) {
 
+        /** Creates the settings of a producer without a name. */
+        public Producer(
+                Duration linger,
+                Compression compression,
+                Duration deliveryTimeout,
+                DataSize buffer,
+                Duration maxBlock,
+                List<String> transactionTopics) {
+            this(linger, compression, deliveryTimeout, buffer, maxBlock, transactionTopics, null);
+        }
+
+        @ConstructorBinding
         public Producer {
+            if (name != null && name.contains("${")) {
+                // Applications with the same unresolved text would suppress each other's messages.
+                throw new IllegalArgumentException("argosy.producer.name has the unresolved placeholder " + name
+                        + ": define it, or give it a default");
+            }
             transactionTopics =
                     transactionTopics.stream().filter(topic -> !topic.isBlank()).toList();
         }

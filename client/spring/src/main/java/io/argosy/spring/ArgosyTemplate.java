@@ -40,7 +40,8 @@ public final class ArgosyTemplate {
     }
 
     /**
-     * Returns a builder with the converted payload. Add a tag, keys or a delay, and send it with the {@link Producer}.
+     * Returns a builder with the converted payload. Add a tag, keys, a delay, a priority, a time to live or an ID, and
+     * send it with the {@link Producer}. An ID requires the property {@code argosy.producer.name}.
      *
      * @throws IllegalArgumentException if the payload is itself a message, or if the application has no converter, or
      *     several and none is selected

@@ -16,6 +16,7 @@ import io.argosy.test.ArgosyTest;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -271,5 +272,50 @@ final class ListenersIT {
         assertThat(cluster.bodies("%DLQ%inserts"))
                 .hasSize(2)
                 .allMatch(body -> body.equals("not JSON") || body.contains("poison"));
+    }
+
+    record Ranked(Shop.Notes notes) {
+        @ArgosyListener(topic = "ranked", group = "ranked", sql = "TAGS MATCHES 'orders.#'", concurrency = "1")
+        void on(String body) {
+            notes.received.add(body);
+        }
+    }
+
+    @Test
+    void listenerGetsUrgentMessagesFirstAndNoExpiredUnmatchedOrDuplicateOnes(ArgosyCluster cluster) {
+        cluster.createTopic("ranked", TopicOptions.Type.PRIORITY);
+        application
+                .withBean(Ranked.class)
+                .withPropertyValues("argosy.listener.auto-startup=false", "argosy.producer.name=shop")
+                .run(context -> {
+                    ArgosyTemplate template = context.getBean(ArgosyTemplate.class);
+                    for (Message.Builder message : List.of(
+                            template.message("ranked", "routine").tag("orders").priority(0),
+                            template.message("ranked", "urgent")
+                                    .tag("orders.eu")
+                                    .priority(1)
+                                    .id("1"),
+                            template.message("ranked", "duplicate")
+                                    .tag("orders")
+                                    .priority(1)
+                                    .id("1"),
+                            template.message("ranked", "unmatched")
+                                    .tag("refunds")
+                                    .priority(1),
+                            template.message("ranked", "expired")
+                                    .tag("orders")
+                                    .priority(1)
+                                    .ttl(Duration.ofMillis(1)))) {
+                        context.getBean(Producer.class).send(message.build());
+                    }
+                    Instant expired = cluster.clock().instant().plusMillis(100);
+                    await().atMost(TIMEOUT)
+                            .until(() -> cluster.clock().instant().isAfter(expired));
+
+                    context.getBean(ArgosyListeners.class).start();
+
+                    awaitReceived("urgent", "routine");
+                    assertThat(notes.received).containsExactly("urgent", "routine");
+                });
     }
 }
