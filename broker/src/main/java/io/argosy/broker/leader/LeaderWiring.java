@@ -310,6 +310,7 @@ public final class LeaderWiring {
                 pendingMessages,
                 clock,
                 dependencies.executors.workers());
+        service.setExpiryConditions(dependencies.clockSkewChecked, gate);
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
         orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);

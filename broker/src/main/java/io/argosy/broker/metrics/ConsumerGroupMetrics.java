@@ -5,6 +5,7 @@ import io.argosy.broker.state.RetryCounts;
 import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.ExpiredCounts;
 import io.argosy.broker.state.group.TopicProgress;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -51,6 +52,7 @@ public final class ConsumerGroupMetrics {
     private final MultiGauge rejectedFilterGauge;
     private final TaggedCounterFamily deletedUnreadMessages;
     private final TaggedCounterFamily deadLetters;
+    private final TaggedCounterFamily expiredMessages;
     private final TaggedCounterFamily retries;
     private final AtomicInteger omittedGroups = new AtomicInteger();
 
@@ -117,6 +119,11 @@ public final class ConsumerGroupMetrics {
                 "argosy.group.dead.letters",
                 "Messages moved to the dead-letter queue of the consumer group",
                 (before, now) -> now);
+        this.expiredMessages = new TaggedCounterFamily(
+                registry,
+                "argosy.group.expired",
+                "Messages whose time to live ended before the consumer group processed them",
+                (before, now) -> now);
         this.pendingRetries = MultiGauge.builder("argosy.group.pending.retries")
                 .description(
                         "Messages that failed on remoting consumers and wait for a retry, whether it is due or not")
@@ -148,6 +155,7 @@ public final class ConsumerGroupMetrics {
         List<MultiGauge.Row<?>> pending = new ArrayList<>();
         Map<Tags, Long> enqueuedRetries = new HashMap<>();
         Map<Tags, Long> losses = new HashMap<>();
+        Map<Tags, Long> expired = new HashMap<>();
         Map<Tags, Long> letters = new HashMap<>();
         long nowMillis = sources.clock.millis();
         List<String> names = sources.groups.groups();
@@ -177,6 +185,7 @@ public final class ConsumerGroupMetrics {
                     levelAges.add(MultiGauge.Row.of(tags, Math.max(0, nowMillis - oldestMillis) / 1e3));
                 }
             }
+            Map<Integer, ExpiredCounts> expiredByTopic = sources.groups.expiredCounts(name);
             for (TopicProgress progress : TopicProgress.of(queues, sources.storeTimes)) {
                 Tags tags = groupTopicTags(name, sources.topicName.apply(progress.topicId()));
                 long oldestMillis = progress.oldestMillis().orElse(nowMillis);
@@ -185,6 +194,9 @@ public final class ConsumerGroupMetrics {
                 inFlights.add(MultiGauge.Row.of(tags, progress.inFlight()));
                 boolean backsOff = progress.lag() > 0 && sources.isBackingOff.test(name, progress.topicId());
                 waiting.add(MultiGauge.Row.of(tags, backsOff ? 1 : 0));
+                ExpiredCounts counts = expiredByTopic.getOrDefault(progress.topicId(), ExpiredCounts.NONE);
+                expired.put(tags.and("action", "dead-letter"), counts.deadLettered());
+                expired.put(tags.and("action", "discard"), counts.discarded());
                 losses.merge(tags, progress.deletedUnreadCount(), Long::sum);
             }
         }
@@ -203,6 +215,7 @@ public final class ConsumerGroupMetrics {
         paused.register(pauses, true);
         rejectedFilterGauge.register(rejectedFilterRows(names.subList(0, told)), true);
         deletedUnreadMessages.update(losses);
+        expiredMessages.update(expired);
         deadLetters.update(letters);
         pendingRetries.register(pending, true);
         retries.update(enqueuedRetries);

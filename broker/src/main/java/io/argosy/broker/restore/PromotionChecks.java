@@ -522,7 +522,7 @@ final class PromotionChecks {
                             + ", the time of the last restored entry, because the" + " clocks show " + now
                             + ". Correct the clocks, or wait");
         }
-        return passedCheck("the agreed time is " + now);
+        return passedCheck("the agreed time is " + now + "; a restore does not extend the time to live of a message");
     }
 
     private PromotionCheck.Builder checkRestoreTime(Instant time) {

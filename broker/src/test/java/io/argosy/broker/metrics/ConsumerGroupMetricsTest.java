@@ -9,6 +9,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.group.ExpiredCounts;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,6 +44,11 @@ final class ConsumerGroupMetricsTest {
                         @Override
                         public long messagesDeletedWithoutConsumerGroup(int topicId) {
                             return 0;
+                        }
+
+                        @Override
+                        public Map<Integer, ExpiredCounts> expiredCounts(String name) {
+                            return name.equals("expiring") ? Map.of(1, new ExpiredCounts(3, 4)) : Map.of();
                         }
 
                         @Override
@@ -132,6 +138,16 @@ final class ConsumerGroupMetricsTest {
                 .extracting(gauge -> gauge.getId().getTag("group") + " " + gauge.value())
                 .containsExactly("billing 23.0");
         assertThat(sumOfMetric("argosy.group.retries", "group", "billing")).isEqualTo(50);
+    }
+
+    @Test
+    void expiredMessagesAreCountedByAction() {
+        groupNames.add("expiring");
+
+        metrics.update();
+
+        assertThat(sumOfMetric("argosy.group.expired", "action", "dead-letter")).isEqualTo(3);
+        assertThat(sumOfMetric("argosy.group.expired", "action", "discard")).isEqualTo(4);
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.deadletter.DeadLetterLister;
 import io.argosy.broker.leader.deadletter.DeadLetterMover;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations;
+import io.argosy.broker.leader.deadletter.ExpiredMessageMover;
 import io.argosy.broker.leader.deadletter.ManualDeadLetterMove;
 import io.argosy.broker.leader.deadletter.RedriveJob;
 import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
@@ -32,6 +33,7 @@ import io.argosy.broker.leader.leases.OfflineFilterBacklogCounter;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.leader.publish.AtomicAckClaimer;
+import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
@@ -133,6 +135,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final DeliveryLeadershipCheck leadershipCheck;
     private final ReceiveAndAckService receiveService;
     private final DeadLetterMover deadLetters;
+    private final ExpiredMessageMover expiredMessages;
     private final PullService pulls;
     private final StartOffsetResolver startOffsetResolver = new StartOffsetResolver(this);
     private final RecreatedTopicOffsetGuard offsetGuard = new RecreatedTopicOffsetGuard();
@@ -198,6 +201,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         this.leadershipCheck =
                 new DeliveryLeadershipCheck(dependencies.proposer().proposals(), term, loop);
         this.receiveService = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
+        this.expiredMessages = new ExpiredMessageMover(deadLetters);
+        term.setExpiredListener(expiredMessages::add);
         term.setStoppedServingListener(pulls::onTermEnded);
         LeadershipView leadership = dependencies.leadership();
         replicator.onCommitUncertain(() -> term.discardAndReloadState(leadership.view()));
@@ -257,6 +262,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                     term.advanceTime(time);
                 },
                 loop::execute);
+    }
+
+    /** Keeps expired messages until a wrong clock would have been detected, and the log has space for their copies. */
+    public void setExpiryConditions(BooleanSupplier clockChecked, WriteGate gate) {
+        term.setClockCheck(clockChecked);
+        expiredMessages.setGate(gate);
     }
 
     /** Sets the function that returns a topic's queues in the other broker groups. */

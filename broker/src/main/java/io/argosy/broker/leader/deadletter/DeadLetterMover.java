@@ -200,9 +200,12 @@ public final class DeadLetterMover {
         }
     }
 
+    CreateTopic creationCommand(String name) {
+        return new CreateTopic(leases.clock().millis(), name, 1, retention);
+    }
+
     private void createDlqAndMove(MoveRequest move, String name) {
-        CreateTopic creation = new CreateTopic(leases.clock().millis(), name, 1, retention);
-        propose(move, creation, TopicCommandOutcome.class, outcome -> {
+        propose(move, creationCommand(name), TopicCommandOutcome.class, outcome -> {
             if (leases.topics().topic(name).isPresent()) {
                 leases.workers().execute(() -> move(move));
             } else {
@@ -360,19 +363,31 @@ public final class DeadLetterMover {
     }
 
     private ConditionalEnqueue deadLetterCommand(MoveRequest move, TopicView deadLetters, EditableMessage deadLetter) {
+        markDeadLettered(deadLetter, deadLetters, move.queue, move.offset, move.lease, move.reason);
+        return enqueueCommand(move, deadLetters, 0, deadLetter);
+    }
+
+    /** Addresses a message to the dead-letter queue, and records its origin and why it is moved. */
+    void markDeadLettered(
+            EditableMessage deadLetter,
+            TopicView deadLetters,
+            GroupQueueKey queue,
+            long offset,
+            Lease lease,
+            String reason) {
         // Prefer the topic's full name from the broker's metadata. The message itself has the name that its producer
         // used, which may lack the namespace.
         String topic =
-                leases.topics().topic(move.queue.topicId()).map(TopicView::name).orElseGet(deadLetter::topic);
+                leases.topics().topic(queue.topicId()).map(TopicView::name).orElseGet(deadLetter::topic);
         deadLetter
-                .putProperty(REASON, move.reason)
-                .putProperty(ATTEMPTS, Integer.toString(move.lease.attempt()))
+                .putProperty(REASON, reason)
+                .putProperty(ATTEMPTS, Integer.toString(lease.attempt()))
                 .putProperty(ORIGIN_TOPIC, topic)
                 .putProperty(ORIGIN_MESSAGE_ID, deadLetter.id())
-                .putProperty(ORIGIN_QUEUE, Integer.toString(move.queue.queueId()))
-                .putProperty(ORIGIN_OFFSET, Long.toString(move.offset))
+                .putProperty(ORIGIN_QUEUE, Integer.toString(queue.queueId()))
+                .putProperty(ORIGIN_OFFSET, Long.toString(offset))
                 .removeProperty(DeadLetterProperties.RETRY_TOPIC);
-        String failure = move.lease.failure();
+        String failure = lease.failure();
         if (failure.isEmpty()) {
             // Remove any failure reason that is left over from an earlier move to a dead-letter queue.
             deadLetter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
@@ -382,7 +397,6 @@ public final class DeadLetterMover {
                     .putProperty(FAILURE_KIND, ConsumerFailureText.failureKindOf(failure));
         }
         deadLetter.markDeadLettered(deadLetters.name(), topic);
-        return enqueueCommand(move, deadLetters, 0, deadLetter);
     }
 
     private ConditionalEnqueue enqueueCommand(MoveRequest move, TopicView to, int queueId, EditableMessage message) {

@@ -18,6 +18,8 @@ final class FilterMatchOffsets {
     final MessageFilter filter;
 
     boolean scanning;
+    /** False if the last scan failed or found nothing. Lower priority levels then do not wait for the next scan. */
+    boolean expectsMatches = true;
 
     private final MemoryCharge memory;
     private final OffsetSet matchingOffsets = new OffsetSet();
@@ -87,6 +89,7 @@ final class FilterMatchOffsets {
 
     void onScanned(long upTo, List<Long> found) {
         scanning = false;
+        expectsMatches = !found.isEmpty();
         if (!dropped) {
             found.forEach(offset -> matchingOffsets.add(offset, offset + 1));
             scanEndOffset = Math.max(scanEndOffset, upTo);

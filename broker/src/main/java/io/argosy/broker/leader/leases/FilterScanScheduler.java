@@ -190,6 +190,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                     matches.scanEndOffset(),
                     failure);
             loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> runIfOpen(still -> scan(queueId, matches, limit)));
+            matches.expectsMatches = false;
+            opened.wake();
             return;
         }
         List<Long> offsets = found.matches().stream().map(StoredMessage::offset).toList();

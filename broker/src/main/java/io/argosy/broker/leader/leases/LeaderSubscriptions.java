@@ -30,7 +30,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +50,7 @@ public final class LeaderSubscriptions {
     /** How often blocked receive requests are retried when no event will wake them. */
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final long EXPIRY_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** A long-polling request that waits for messages. */
@@ -246,6 +249,8 @@ public final class LeaderSubscriptions {
 
     private long nonceCounter;
     private final List<DeferredRequest> deferredRequests = new ArrayList<>();
+    private ObjIntConsumer<ActiveSubscription> onExpiredReserved = (active, queueId) -> {};
+    private volatile BooleanSupplier clockChecked = () -> true;
     private Runnable onStoppedServing = () -> {};
     private final ConsumerCrashTracker consumerCrashTracker;
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
@@ -274,6 +279,16 @@ public final class LeaderSubscriptions {
     /** Sets the listener that runs after this replica has stopped serving consumers and discarded their state. */
     public void setStoppedServingListener(Runnable listener) {
         onStoppedServing = listener;
+    }
+
+    /** Sets the listener that dead-letters the expired messages of a subscription's queue. */
+    public void setExpiredListener(ObjIntConsumer<ActiveSubscription> listener) {
+        onExpiredReserved = listener;
+    }
+
+    /** Sets the test for whether the clock has been compared with those of the other replicas. Thread-safe. */
+    public void setClockCheck(BooleanSupplier checked) {
+        clockChecked = checked;
     }
 
     public void onLeadershipChanged(LeadershipView.View view) {
@@ -419,7 +434,7 @@ public final class LeaderSubscriptions {
      */
     private void reloadToMarkDeliveriesReceived(GroupTopicKey key, SubscriptionTermState termState) {
         boolean hasLeases = groupTable.copyProgress(key.group, key.topicId).values().stream()
-                .anyMatch(queue -> !queue.leases().isEmpty());
+                .anyMatch(QueueProgress::hasLeases);
         context.topics()
                 .topic(key.topicId)
                 .filter(topic -> hasLeases)
@@ -673,7 +688,12 @@ public final class LeaderSubscriptions {
                 filterScans,
                 attemptLimit,
                 termState.backoff,
-                consumerCrashTracker);
+                consumerCrashTracker,
+                new ExpiryEnvironment(key),
+                topic.isPriority()
+                        ? Optional.of(new PriorityOrder(
+                                () -> groupTable.settings(key.group).effectivePriorityFactor()))
+                        : Optional.empty());
         subscription.leases.setMinHandleNonce(groupTable.minValidHandleNonce(key.group));
         ActiveSubscription active = new ActiveSubscription(key, topic.name(), subscription, termState);
         attemptLimit.active = Optional.of(active);
@@ -711,6 +731,53 @@ public final class LeaderSubscriptions {
         @Override
         public void onAttemptsExhausted(GroupQueueKey queue, long offset, Lease lease, String reason) {
             exhaustedListener.accept(active.orElseThrow(), queue, offset, lease, reason);
+        }
+    }
+
+    private final class ExpiryEnvironment implements MessageExpiry.Environment {
+
+        private final GroupTopicKey key;
+
+        ExpiryEnvironment(GroupTopicKey key) {
+            this.key = key;
+        }
+
+        @Override
+        public boolean hasExpiringMessages() {
+            return context.queueMessages().hasExpiringMessages(key.topicId);
+        }
+
+        @Override
+        public long[] readDeadlines(int queueId, long offset, int count) {
+            return context.queueMessages().deadlines(key.topicId, queueId, offset, count);
+        }
+
+        @Override
+        public long nowMillis() {
+            return clock.millis();
+        }
+
+        @Override
+        public boolean isClockChecked() {
+            return clockChecked.getAsBoolean();
+        }
+
+        @Override
+        public boolean discardsExpired() {
+            return groupTable.settings(key.group).discardsExpired();
+        }
+
+        @Override
+        public void deadLetterExpired(int queueId) {
+            Optional.ofNullable(subscriptions.get(key)).ifPresent(active -> onExpiredReserved.accept(active, queueId));
+        }
+
+        @Override
+        public void scheduleNextStep(Runnable action) {
+            loop.scheduleAt(loop.nanoTime() + (isClockChecked() ? EXPIRY_STEP_NANOS : RECHECK_NANOS), () -> {
+                action.run();
+                Optional.ofNullable(subscriptions.get(key)).ifPresent(ActiveSubscription::wake);
+            });
         }
     }
 

@@ -8,9 +8,11 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -95,10 +97,12 @@ public final class LeaseTable {
     private final AttemptLimit attemptLimit;
     private final FailingConsumerBackoff backoff;
     private final ConsumerCrashTracker consumerCrashTracker;
+    private final MessageDeadlines deadlines;
     private final AvailabilityListener listener;
     private final Map<Integer, QueueDeliveryState> queues = new HashMap<>();
 
     private boolean closed;
+    private int reservedExpiredCount;
     private long lowestValidReceiptHandleNonce;
     /** The last observed difference between the wall clock and the monotonic clock. */
     private OptionalLong wallToMonotonicClockOffset = OptionalLong.empty();
@@ -113,6 +117,7 @@ public final class LeaseTable {
             AttemptLimit attemptLimit,
             FailingConsumerBackoff backoff,
             ConsumerCrashTracker consumerCrashTracker,
+            MessageDeadlines deadlines,
             AvailabilityListener listener) {
         this.group = group;
         this.topicId = topicId;
@@ -126,6 +131,7 @@ public final class LeaseTable {
         this.attemptLimit = attemptLimit;
         this.backoff = backoff;
         this.consumerCrashTracker = consumerCrashTracker;
+        this.deadlines = deadlines;
         this.listener = listener;
         this.pushLeases = new PushLeaseAdjuster(this, index, consumerCrashTracker);
     }
@@ -365,13 +371,15 @@ public final class LeaseTable {
             if (known.lease.isStaleAfterSeek()) {
                 endStaleLease(known);
             } else if (resendsExhausted) {
-                endDeliveryAttempt(known, end, nowMillis + RESENDS_EXHAUSTED_DELAY_MILLIS);
-            } else if (delivery.messageCount() < claim.messagesMax()) {
+                endDeliveryAttempt(
+                        known, end, retryMillis(known.queue, known.offset, nowMillis + RESENDS_EXHAUSTED_DELAY_MILLIS));
+            } else if (delivery.messageCount() < claim.messagesMax()
+                    && !deadlines.isExpired(known.queue, known.offset, nowMillis)) {
                 known.maybeUndelivered = false;
                 Lease lease = known.lease.withVisibleAt(claim.visibleAtMillis());
                 delivery.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
-                // The client retried its receive request, and this message does not fit in the second response. The
+                // The client retried its request, and this message has expired or does not fit in the response. The
                 // first response may have arrived after all, so the consumer may be processing the message. Shorten its
                 // lease instead of redelivering it at once.
                 pushLeases.shortenLeasesOfOmittedMessages(
@@ -575,10 +583,12 @@ public final class LeaseTable {
         long nonce = rejected ? handle.nonce() : freshNonce;
         String kept = rejected && index.canStoreFailureTexts() ? failure : "";
         int attempt = rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();
+        long untilMillis =
+                rejected ? retryMillis(queue(handle.queueId()), handle.offset(), visibleAtMillis) : visibleAtMillis;
         UnackedRange delivery = leaseMessage(
                 queue(handle.queueId()),
                 handle.offset(),
-                new Lease(attempt, visibleAtMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
+                new Lease(attempt, untilMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
         delivery.maybeUndelivered = false;
         consumerCrashTracker.onAckOrNack(clientId, delivery);
@@ -713,6 +723,47 @@ public final class LeaseTable {
         }
     }
 
+    // ---- messages whose time to live has ended ----
+
+    /** Ends a retry delay in a FIFO topic when the message expires, because the delay blocks its message group. */
+    private long retryMillis(QueueDeliveryState queue, long offset, long requestedMillis) {
+        return fifo ? Math.min(requestedMillis, deadlines.of(queue, offset)) : requestedMillis;
+    }
+
+    /** Acknowledges expired messages that no consumer holds. Counts as neither success nor failure. */
+    public void discardExpired(int queueId, long first, int count) {
+        QueueDeliveryState queue = queue(queueId);
+        index.rangesWithin(queue, first, first + count).forEach(this::remove);
+        applyAndRecord(queue, new ProgressChange.Acked(first, count, true));
+    }
+
+    /**
+     * Reserves undelivered messages, or one that waits for a retry, for a move to the dead-letter queue. Their lease
+     * ends now, so the next leader finds them expired again, even if its clock is behind.
+     */
+    void reserveExpired(QueueDeliveryState queue, long first, int count, long nowMillis) {
+        Lease lease = queue.progress
+                .lease(first)
+                .map(last -> last.asReleased(true, nowMillis))
+                .orElseGet(() -> new Lease(0, nowMillis, 0, "", 0, false));
+        lease(queue, first, count, lease);
+        for (UnackedRange message : findAll(queue, first, first + count)) {
+            endLease(message, UnackedRange.State.EXPIRED);
+            queue.expired.put(message.offset, lease);
+        }
+        reservedExpiredCount += count;
+        queue.fifoScheduler.ifPresent(groups -> groups.onAcked(first, first + count));
+    }
+
+    /** Returns a view of the leases of the expired messages that await {@link #onDlqMoveCompleted}, by offset. */
+    public NavigableMap<Long, Lease> reservedExpired(int queueId) {
+        return Collections.unmodifiableNavigableMap(queue(queueId).expired);
+    }
+
+    int reservedExpiredCount() {
+        return reservedExpiredCount;
+    }
+
     // ---- state changes ----
 
     /** Applies and replicates the change, and rechecks the queue, because a message group may now be unblocked. */
@@ -773,6 +824,9 @@ public final class LeaseTable {
         addToConsumer(delivery, -delivery.count());
         if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
+        } else if (delivery.state == UnackedRange.State.EXPIRED) {
+            delivery.queue.expired.remove(delivery.offset);
+            reservedExpiredCount--;
         }
         index.remove(delivery);
     }

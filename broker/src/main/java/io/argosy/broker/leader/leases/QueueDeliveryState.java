@@ -2,6 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,8 @@ public final class QueueDeliveryState {
     final NavigableMap<Long, UnackedRange> deliveries = new TreeMap<>();
 
     final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
+    /** The leases of the messages in the state {@link UnackedRange.State#EXPIRED}. */
+    final NavigableMap<Long, Lease> expired = new TreeMap<>();
 
     /** The offset that was last redelivered as a probe of {@link FailingConsumerBackoff}. */
     long lastRedeliveredBackoffProbeOffset = -1;
@@ -67,7 +70,9 @@ public final class QueueDeliveryState {
         this.fifoScheduler = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
                         progress.baseOffset(),
-                        offset -> progress.isAcked(offset) || isDeferredByFilters(offset),
+                        offset -> progress.isAcked(offset)
+                                || isDeferredByFilters(offset)
+                                || (!expired.isEmpty() && expired.containsKey(offset)),
                         groupBytes))
                 : Optional.empty();
     }

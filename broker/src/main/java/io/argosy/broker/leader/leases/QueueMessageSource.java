@@ -6,6 +6,7 @@ import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.queue.StoredMessages;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -43,6 +44,15 @@ public interface QueueMessageSource extends QueueOffsetRanges {
     /** Like {@link #visitTagHashes}, but for message group hashes. */
     long visitMessageGroupHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
+    /** Returns whether any message of the topic has ever had a time to live. Does not block. */
+    boolean hasExpiringMessages(int topicId);
+
+    /**
+     * Returns when the time to live of each of {@code count} messages ends. A message that has none, or does not exist,
+     * has {@link ConsecutiveMessageRange#NO_DEADLINE}. Reads only the queue index.
+     */
+    long[] deadlines(int topicId, int queueId, long offset, int count);
+
     static QueueMessageSource of(QueueIndex index, QueueReader reader) {
         return new QueueMessageSource() {
             @Override
@@ -69,6 +79,23 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             public long visitMessageGroupHashes(
                     int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
                 return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
+            }
+
+            @Override
+            public boolean hasExpiringMessages(int topicId) {
+                return index.hasExpiringMessages(topicId);
+            }
+
+            @Override
+            public long[] deadlines(int topicId, int queueId, long offset, int count) {
+                long[] deadlines = new long[count];
+                Arrays.fill(deadlines, ConsecutiveMessageRange.NO_DEADLINE);
+                for (ConsecutiveMessageRange range : index.locate(topicId, queueId, offset, count)) {
+                    for (long at = range.baseOffset(); at < Math.min(range.endOffset(), offset + count); at++) {
+                        deadlines[(int) (at - offset)] = range.deadlineMillis((int) (at - range.baseOffset()));
+                    }
+                }
+                return deadlines;
             }
 
             private long visit(List<ConsecutiveMessageRange> ranges, long offset, boolean tags, HashVisitor visitor) {

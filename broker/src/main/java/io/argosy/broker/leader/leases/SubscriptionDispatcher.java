@@ -68,6 +68,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final FailingConsumerBackoff backoff;
     private final SubscriptionFilters filters;
     private final SubscriptionFilters.FilterEnvironment environment;
+    private final MessageDeadlines deadlines;
+    private final MessageExpiry expiry;
+    /** Empty unless the topic is a priority topic. */
+    private final Optional<PriorityOrder> priorityOrder;
+
     private final Deque<QueueDeliveryState> readyQueues = new ArrayDeque<>();
     /** Whether the last {@link #lease} left messages in a queue because there was no memory to track them. */
     private boolean deliveryLimitedByMemory;
@@ -86,14 +91,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             SubscriptionFilters.FilterEnvironment environment,
             AttemptLimit lastAttempts,
             FailingConsumerBackoff backoff,
-            ConsumerCrashTracker consumers) {
+            ConsumerCrashTracker consumers,
+            MessageExpiry.Environment expiryEnvironment,
+            Optional<PriorityOrder> priorityOrder) {
         this.fifo = fifo;
         this.environment = environment;
         this.config = config;
         this.backoff = backoff;
         this.filterMemory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.FILTERED_MESSAGES));
+        this.priorityOrder = priorityOrder;
+        this.deadlines = new MessageDeadlines(expiryEnvironment);
         this.leases = new LeaseTable(
-                group, topicId, queueCount, fifo, memory, journal, lastAttempts, backoff, consumers, this);
+                group, topicId, queueCount, fifo, memory, journal, lastAttempts, backoff, consumers, deadlines, this);
+        this.expiry = new MessageExpiry(expiryEnvironment, deadlines, leases);
         this.filters = new SubscriptionFilters(environment, filterMemory);
     }
 
@@ -222,7 +232,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         leases.release(clientId, visibleAtMillis);
     }
 
-    /** Leases up to the requested number of messages to a consumer, visiting the queues in round-robin order. */
+    /** Leases up to the requested number of messages to a consumer, visiting the queues in turn or by priority. */
     public LeasedBatch lease(LeaseRequest request) {
         chargeMemoryToUser(ClientKey.user(request.clientId));
         filters.setFilter(request.clientId, request.filter);
@@ -266,9 +276,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private LeasedBatch lease(LeaseRequest request, Redelivery redelivery) {
         LeasedBatch batch = new LeasedBatch(false);
+        // Backoff probes ignore priorities, or poison messages at the highest level would hide a recovery.
+        boolean byPriority = priorityOrder.isPresent() && redelivery == Redelivery.LOWEST;
+        if (byPriority) {
+            priorityOrder.get().sort(readyQueues);
+        }
         for (int turns = readyQueues.size(); turns > 0 && batch.messageCount() < request.messagesMax; turns--) {
             QueueDeliveryState queue = readyQueues.pollFirst();
             queue.inReadyQueues = false;
+            expiry.beginQueue();
             if (redelivery == Redelivery.NONE && remainingUnackedCapacity(redelivery) > 0) {
                 probeWithNewestMessage(queue, request, batch);
             }
@@ -280,8 +296,23 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 leaseMessagesMatchingFilter(queue, redelivery, request, batch);
             }
             onQueueMayHaveMessages(queue);
+            if (byPriority && (expiry.isQueueBlocked() || awaitsFilterMatches(queue, request.filter))) {
+                break;
+            }
+        }
+        deadlines.clearCache();
+        if (byPriority && !batch.isEmpty()) {
+            priorityOrder.get().onServed(batch);
         }
         return batch;
+    }
+
+    private boolean awaitsFilterMatches(QueueDeliveryState queue, MessageFilter filter) {
+        if (filter.matchesAll()) {
+            return false;
+        }
+        FilterMatchOffsets matches = filters.matchesOf(queue, filter);
+        return matches.scanning && matches.expectsMatches;
     }
 
     /**
@@ -301,7 +332,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                     .selectNewestDeliverableOffset(offset -> matches.matches(offset) && isUndelivered(queue, offset));
         } else {
             newest = matches.newestUndelivered(queue.progress, deliverableEndOffset(queue));
-            newest.ifPresent(offset -> grantLease(queue, offset, 1, 1, request, batch));
+            if (newest.isPresent() && expiry.admit(queue, newest.getAsLong())) {
+                grantLease(queue, newest.getAsLong(), 1, 1, request, batch);
+            }
         }
         queue.newMessageBackoffProbeOffset = newest.orElse(-1);
         scanForMoreFilterMatches(queue, matches);
@@ -311,15 +344,34 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         redeliver(queue, redelivery, offset -> true, request, batch);
         while (queue.progress.nextOffset() < deliverableEndOffset(queue)) {
             int room = Math.min(request.messagesMax - batch.messageCount(), remainingUnackedCapacity(redelivery));
-            if (room <= 0) {
+            if (room <= 0 || expiry.isQueueBlocked()) {
                 return;
             }
             long first = queue.progress.nextOffset();
             long limit = Math.min(deliverableEndOffset(queue), first + room);
             long end = queue.progress.endOfUndelivered(first, limit);
-            grantLease(queue, first, (int) (end - first), 1, request, batch);
+            leaseUnexpired(queue, first, end, offset -> true, request, batch);
         }
         deliveryLimitedByMemory |= queue.progress.nextOffset() < queue.endOffset;
+    }
+
+    /**
+     * Leases the undelivered messages in [first, end) up to the first expired one, or removes leading expired messages.
+     *
+     * @return the end of the leased messages
+     */
+    private long leaseUnexpired(
+            QueueDeliveryState queue,
+            long first,
+            long end,
+            LongPredicate wanted,
+            LeaseRequest request,
+            LeasedBatch batch) {
+        long admitted = expiry.admit(queue, first, end, deliverableEndOffset(queue), wanted);
+        if (admitted > first) {
+            grantLease(queue, first, (int) (admitted - first), 1, request, batch);
+        }
+        return admitted;
     }
 
     private void redeliver(
@@ -346,8 +398,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         for (Map<Long, UnackedRange> part : List.of(
                 queue.redeliverable.tailMap(queue.lastRedeliveredBackoffProbeOffset, false),
                 queue.redeliverable.headMap(queue.lastRedeliveredBackoffProbeOffset, true))) {
-            for (UnackedRange delivery : part.values()) {
+            for (UnackedRange delivery : List.copyOf(part.values())) {
+                if (expiry.isQueueBlocked()) {
+                    return;
+                }
                 if (wanted.test(delivery.offset)
+                        && expiry.admit(queue, delivery.offset)
                         && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, Optional.of(delivery))) {
                     queue.lastRedeliveredBackoffProbeOffset = delivery.offset;
                     grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
@@ -361,10 +417,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
         Optional<UnackedRange> suspect = queue.poisonMessageDetector.nextSuspect(request.clientId, wanted);
         for (Map.Entry<Long, UnackedRange> next = queue.redeliverable.firstEntry();
-                next != null && batch.messageCount() < request.messagesMax;
+                next != null && batch.messageCount() < request.messagesMax && !expiry.isQueueBlocked();
                 next = queue.redeliverable.higherEntry(next.getKey())) {
             UnackedRange delivery = next.getValue();
             if (wanted.test(delivery.offset)
+                    && expiry.admit(queue, delivery.offset)
                     && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, suspect)) {
                 grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
             }
@@ -378,17 +435,20 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         OptionalLong next = matches.nextUndelivered();
         while (next.isPresent()) {
             int room = Math.min(request.messagesMax - batch.messageCount(), remainingUnackedCapacity(redelivery));
-            if (room <= 0) {
+            if (room <= 0 || expiry.isQueueBlocked()) {
                 return;
             }
             long first = next.getAsLong();
             long end = first;
-            while (end < first + room && matches.matches(end) && isUndelivered(queue, end)) {
+            long limit = isUndelivered(queue, first) ? queue.progress.endOfUndelivered(first, first + room) : first;
+            while (end < limit && matches.matches(end)) {
                 end++;
             }
-            matches.onDelivered(Math.max(first, end - 1));
             if (end > first) {
-                grantLease(queue, first, (int) (end - first), 1, request, batch);
+                end = leaseUnexpired(queue, first, end, matches::matches, request, batch);
+            }
+            if (!expiry.isQueueBlocked()) {
+                matches.onDelivered(Math.max(first, end - 1));
             }
             next = matches.nextUndelivered();
         }
@@ -429,19 +489,24 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             LeasedBatch batch) {
         Optional<FilterMatchOffsets> matching =
                 request.filter.matchesAll() ? Optional.empty() : Optional.of(filters.matchesOf(queue, request.filter));
+        LongPredicate matches = offset -> matching.isEmpty() || matching.get().matches(offset);
         boolean unwanted = false;
         List<FifoDeliveryScheduler.PendingMessageGroup> aside = new ArrayList<>();
-        while (batch.messageCount() < request.messagesMax) {
+        while (batch.messageCount() < request.messagesMax && !expiry.isQueueBlocked()) {
             Optional<FifoDeliveryScheduler.PendingMessageGroup> next = groups.pollReadyGroup();
             if (next.isEmpty()) {
                 break;
             }
             int before = batch.messageCount();
+            boolean expired = false;
             for (long offset : next.get().nextOffsets(request.onePerMessageGroup ? 1 : request.messagesMax - before)) {
                 Optional<UnackedRange> known = leases.find(queue.key.queueId(), offset);
-                boolean wanted = matching.isEmpty() || matching.get().matches(offset);
+                boolean wanted = matches.test(offset);
                 unwanted |= !wanted;
+                expired = wanted
+                        && expiry.admit(queue, offset, offset + 1, deliverableEndOffset(queue), matches) == offset;
                 if (!wanted
+                        || expired
                         || (known.isEmpty() && remainingUnackedCapacity(redelivery) <= 0)
                         || (known.isPresent()
                                 && !queue.poisonMessageDetector.mayDeliver(known.get(), request.clientId, known))) {
@@ -451,7 +516,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 int attempts = known.map(delivery -> delivery.lease.attempt()).orElse(0);
                 grantLease(queue, offset, 1, attempts + 1, request, batch);
             }
-            if (batch.messageCount() == before) {
+            if (expired) {
+                groups.requeue(List.of(next.get()));
+            } else if (batch.messageCount() == before) {
                 aside.add(next.get());
             }
         }

@@ -17,7 +17,9 @@ final class UnackedRange {
         /** The message is waiting for redelivery. */
         AWAITING_RETRY,
         /** The message is being moved to the dead-letter queue. */
-        MOVING_TO_DLQ
+        MOVING_TO_DLQ,
+        /** The time to live has ended. The message awaits its move to the dead-letter queue, and blocks no other. */
+        EXPIRED
     }
 
     final QueueDeliveryState queue;

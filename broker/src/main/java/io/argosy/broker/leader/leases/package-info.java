@@ -7,6 +7,7 @@
  *   <li>{@code IN_FLIGHT}: the message is leased, and invisible to other consumers until the lease expires.
  *   <li>{@code AWAITING_RETRY}: the lease has expired, and the message waits for redelivery.
  *   <li>{@code MOVING_TO_DLQ}: the last attempt has ended, and the message is being moved to the dead-letter queue.
+ *   <li>{@code EXPIRED}: the time to live has ended, and the message is being moved to the dead-letter queue.
  * </ul>
  * <pre>
  * from            to              event
@@ -15,7 +16,9 @@
  * IN_FLIGHT       AWAITING_RETRY  the lease expires and attempts remain, or the response was never sent
  * IN_FLIGHT       MOVING_TO_DLQ   the lease of the last attempt expires
  * AWAITING_RETRY  IN_FLIGHT       the message is redelivered, or reserved for a move to the dead-letter queue
- * any             (none)          the message is acknowledged, dead-lettered, skipped or deleted by retention
+ * (none)          EXPIRED         a receive request reaches a message whose time to live has ended
+ * AWAITING_RETRY  EXPIRED         likewise
+ * any             (none)          the message is acknowledged, dead-lettered, discarded, skipped or deleted by retention
  * </pre>
  *
  * <p>Each attempt without an acknowledgement has an {@link DeliveryFailureKind}, which determines whether it counts towards the maximum

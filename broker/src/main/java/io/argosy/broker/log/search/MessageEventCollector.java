@@ -47,7 +47,7 @@ final class MessageEventCollector {
 
     /** The events after which a consumer group is finished with a message, unless the group's offset is reset. */
     private static final Set<EventType> TERMINAL_EVENTS =
-            EnumSet.of(EventType.ACKNOWLEDGED, EventType.PASSED_OVER, EventType.DEAD_LETTER);
+            EnumSet.of(EventType.ACKNOWLEDGED, EventType.PASSED_OVER, EventType.DEAD_LETTER, EventType.EXPIRED);
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
@@ -227,6 +227,9 @@ final class MessageEventCollector {
 
     private void addEnqueuedEvent(MessageLogOccurrence occurrence, long offset) {
         ConditionalEnqueue.Cause cause = occurrence.cause().orElse(null);
+        if (cause instanceof ConditionalEnqueue.Expired expired) {
+            cause = expired.originals().get(occurrence.ordinalInEntry());
+        }
         if (cause instanceof ConditionalEnqueue.PendingDue) {
             boolean timed = validator.scan(occurrence.bytes()) && validator.hasDeliveryTimestamp();
             add(occurrence, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
@@ -345,6 +348,10 @@ final class MessageEventCollector {
         } else if (change instanceof ProgressChange.Acked acked) {
             if (offset >= acked.firstOffset() && offset < acked.firstOffset() + acked.count()) {
                 Lease lease = leases.remove(reader);
+                if (acked.expired()) {
+                    add(entry, EventType.EXPIRED, position, reader.group);
+                    return;
+                }
                 // This acknowledgement means "skipped", not "processed", in two cases: the message was never delivered
                 // because no filter matched it, or this log entry resets the consumer group's offset.
                 if (lease == null || lastOffsetResetLogIndexes.getOrDefault(reader, 0L) == entry.index()) {

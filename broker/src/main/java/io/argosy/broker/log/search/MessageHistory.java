@@ -57,7 +57,9 @@ public record MessageHistory(
         /** The consumer group's offset was reset to an earlier position, so it receives the message again. */
         WENT_BACK,
         /** The consumer group skipped the message. */
-        PASSED_OVER
+        PASSED_OVER,
+        /** The consumer group discarded the message, because its time to live had ended. */
+        EXPIRED
     }
 
     /**
@@ -126,7 +128,11 @@ public record MessageHistory(
         /** None of the consumer group's subscription filters matches the message. */
         UNWANTED,
         PASSED_OVER,
-        DEAD_LETTER
+        DEAD_LETTER,
+        /** The message was discarded, because its time to live had ended. */
+        EXPIRED,
+        /** The time to live has ended. The message is dead-lettered or discarded when a receive request reaches it. */
+        EXPIRED_PENDING
     }
 
     /**

@@ -101,6 +101,11 @@ public record MessageHistoryExplainer(
         Optional<Lease> lease =
                 known.flatMap(queue -> queue.lease(position.offset())).filter(Lease::wasDelivered);
         List<String> unwanted = filtersThatExcludeMessage(group, position, message);
+        // Pull and remoting consumers receive expired messages too.
+        boolean expired = isExpired(position)
+                && known.map(queue -> !queue.usesCommittedOffset())
+                        .orElseGet(
+                                () -> progress.topicIdsWithPerMessageAcks(group).contains(position.topicId()));
         if (lease.isPresent() && !lease.get().isSkipped()) {
             Lease last = lease.get();
             boolean works = last.isInFlight(clock.millis());
@@ -112,7 +117,9 @@ public record MessageHistoryExplainer(
             return new GroupStatus(
                     group,
                     position,
-                    works ? DeliveryState.IN_WORK : DeliveryState.COMES_AGAIN,
+                    works
+                            ? DeliveryState.IN_WORK
+                            : expired && !givenUp ? DeliveryState.EXPIRED_PENDING : DeliveryState.COMES_AGAIN,
                     last.attempt(),
                     ClientKey.clientId(last.clientId()),
                     givenUp ? 0 : last.visibleAtMillis(),
@@ -120,8 +127,8 @@ public record MessageHistoryExplainer(
                     givenUp);
         }
         if (known.filter(queue -> isFinished(queue, position.offset())).isEmpty()) {
-            return basicStatus(
-                    group, position, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
+            DeliveryState waiting = expired ? DeliveryState.EXPIRED_PENDING : DeliveryState.UNREAD;
+            return basicStatus(group, position, unwanted.isEmpty() ? waiting : DeliveryState.UNWANTED, unwanted);
         }
         List<EventType> steps = events.stream()
                 .filter(event -> event.group().equals(group) && event.position().equals(position))
@@ -132,12 +139,20 @@ public record MessageHistoryExplainer(
         DeliveryState state = DeliveryState.DONE;
         if (steps.contains(EventType.DEAD_LETTER)) {
             state = DeliveryState.DEAD_LETTER;
+        } else if (steps.contains(EventType.EXPIRED)) {
+            state = DeliveryState.EXPIRED;
         } else if (!steps.contains(EventType.ACKNOWLEDGED) && !unwanted.isEmpty()) {
             state = DeliveryState.UNWANTED;
         } else if (steps.contains(EventType.PASSED_OVER) && !steps.contains(EventType.ACKNOWLEDGED)) {
             state = DeliveryState.PASSED_OVER;
         }
         return basicStatus(group, position, state, state == DeliveryState.UNWANTED ? unwanted : List.of());
+    }
+
+    private boolean isExpired(QueuePosition position) {
+        return messages.sources().queues().locate(position.topicId(), position.queueId(), position.offset(), 1).stream()
+                .anyMatch(
+                        range -> range.baseOffset() == position.offset() && range.deadlineMillis(0) <= clock.millis());
     }
 
     private static GroupStatus basicStatus(

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.command;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     private static final byte CAUSE_DEAD_LETTER = 4;
     private static final byte CAUSE_ATOMIC_SEND = 5;
     private static final byte CAUSE_REDRIVE_TO_GROUP = 6;
+    private static final byte CAUSE_EXPIRED = 7;
 
     /** The {@link Cause} follows the header, a part count (2 bytes) and the kind of cause (1 byte). */
     private static final int CAUSE_FIELD_POSITION = HEADER_BYTES + 3;
@@ -28,7 +30,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     /** The reason for enqueuing the messages, which is also the precondition of the command. */
     public sealed interface Cause {
 
-        /** Returns the message that moves into or out of a dead-letter queue; empty for other causes. */
+        /** Returns the single message that moves into or out of a dead-letter queue; empty for other causes. */
         default Optional<LeasedMessage> deadLetteredOrRedrivenMessage() {
             if (this instanceof RedriveToGroup redrive) {
                 return Optional.of(redrive.deadLetter());
@@ -37,6 +39,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         }
 
         private byte typeCode() {
+            if (this instanceof Expired) {
+                return CAUSE_EXPIRED;
+            }
             if (this instanceof RedriveToGroup) {
                 return CAUSE_REDRIVE_TO_GROUP;
             }
@@ -46,6 +51,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         }
 
         private byte[] encode() {
+            if (this instanceof Expired expired) {
+                return expired.encodeCause();
+            }
             if (this instanceof PendingDue due) {
                 return due.encodeCause();
             }
@@ -61,6 +69,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
                 case CAUSE_DEAD_LETTER -> LeasedMessage.of(subject);
                 case CAUSE_ATOMIC_SEND -> AtomicSend.of(subject);
                 case CAUSE_REDRIVE_TO_GROUP -> RedriveToGroup.of(subject);
+                case CAUSE_EXPIRED -> Expired.of(subject);
                 default -> throw new IllegalArgumentException("RELEASE command with unknown parts");
             };
         }
@@ -145,6 +154,33 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
+     * The cause for moving messages whose time to live has ended to a dead-letter queue. A message whose lease has
+     * changed is skipped.
+     *
+     * @param originals the origin of each message of the batch
+     */
+    public record Expired(List<LeasedMessage> originals) implements Cause {
+
+        public Expired {
+            originals = List.copyOf(originals);
+        }
+
+        private byte[] encodeCause() {
+            ByteArrayOutputStream subject = new ByteArrayOutputStream();
+            originals.forEach(original -> subject.writeBytes(original.encodeCause()));
+            return subject.toByteArray();
+        }
+
+        private static Expired of(ByteBuffer subject) {
+            List<LeasedMessage> originals = new ArrayList<>();
+            while (subject.hasRemaining()) {
+                originals.add(LeasedMessage.of(subject));
+            }
+            return new Expired(originals);
+        }
+    }
+
+    /**
      * One target queue of an atomic send. The entry's messages are assigned to the targets in order, and this target
      * gets the next {@code messageCount} of them.
      */
@@ -194,6 +230,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     public ConditionalEnqueue {
         if (cause instanceof PendingDue due && due.tickets.size() != messages.count()) {
             throw new IllegalArgumentException(messages.count() + " messages with " + due.tickets.size() + " tickets");
+        }
+        if (cause instanceof Expired expired && expired.originals.size() != messages.count()) {
+            throw new IllegalArgumentException(
+                    messages.count() + " copies of " + expired.originals.size() + " messages");
         }
         if (cause instanceof AtomicSend atomic
                 && atomic.targets.stream().mapToInt(QueueTarget::messageCount).sum() != messages.count()) {

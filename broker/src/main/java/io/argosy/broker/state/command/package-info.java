@@ -90,13 +90,15 @@
  *
  * <pre>
  * parts                10          2  1
- * kind                 12          1  1: deliver; 4: dead letter; 5: atomic send; 6: redrive to group (level 12)
+ * kind                 12          1  1: deliver; 4: dead letter; 5: atomic send; 6: redrive to group (level 12);
+ *                                     7: expired (level 18)
  * subject              13      4 + n  length, then
  *                                     deliver: the ticket (8) of each message
  *                                     dead letter: group (2 + n), topicId (4), queueId (4), offset (8), nonce (8)
  *                                     atomic send: targets (2), for each topicId (4), queueId (4), messages (2);
  *                                     then the acknowledged messages, each as for dead letter
  *                                     redrive to group: target consumer group (2 + n), then as for dead letter
+ *                                     expired: for each message, as for dead letter
  * messages                     4 + n  length, then a PUBLISH command; atomic sends ignore its topic and queue
  * </pre>
  *

@@ -354,6 +354,29 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return queue.isPresent();
     }
 
+    /** Like {@link #ackLeasedMessage}, and counts the message as dead-lettered because its time to live has ended. */
+    public synchronized boolean ackExpiredMessage(LeasedMessage expired) {
+        findQueueHoldingLease(expired).ifPresent(queue -> queue.progress.countExpired(new ExpiredCounts(1, 0)));
+        return ackLeasedMessage(expired);
+    }
+
+    @Override
+    public synchronized Map<Integer, ExpiredCounts> expiredCounts(String name) {
+        Map<Integer, ExpiredCounts> counts = new TreeMap<>();
+        queuesOf(name)
+                .filter(queue -> !queue.progress.expiredCounts().equals(ExpiredCounts.NONE)
+                        && topicVisible.test(queue.key.topicId()))
+                .forEach(queue ->
+                        counts.merge(queue.key.topicId(), queue.progress.expiredCounts(), ExpiredCounts::plus));
+        return counts;
+    }
+
+    public synchronized boolean isAcked(GroupQueueKey queue, long offset) {
+        return findQueue(queue)
+                .filter(applied -> applied.progress.isAcked(offset))
+                .isPresent();
+    }
+
     /** Returns whether {@link #ackLeasedMessage} would succeed. */
     public synchronized boolean hasLease(LeasedMessage settled) {
         return findQueueHoldingLease(settled).isPresent();

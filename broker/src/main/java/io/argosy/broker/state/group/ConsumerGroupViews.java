@@ -71,6 +71,9 @@ public interface ConsumerGroupViews {
             long deletedUnreadCount,
             long endOffset) {}
 
+    /** Returns the counts by topic ID, for the topics in which messages of the consumer group have expired. */
+    Map<Integer, ExpiredCounts> expiredCounts(String name);
+
     /** Returns the filters that current or recent members use for the topic, sorted by expression. */
     List<RetainedFilter> retainedFilters(String name, int topicId);
 

@@ -36,6 +36,7 @@ import java.util.function.BiConsumer;
  * meta      "groups-11"                                            id of the first group created at feature level 11 or above (4)
  * progress  groupId (4) topicId (4) queueId (4) 0                  version (1), opened (1), base (8), pullOffset (8, -1 none);
  *                                                                  version 2: then lowest valid receipt handle nonce (8)
+ *                                                                  version 3 (level 18): then {@link ExpiredCounts} (8, 8)
  * progress  groupId (4) topicId (4) queueId (4) 1 chunkNumber (8)  acked bitmap, 64 words: offsets above base only
  * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
  * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link StoreConsumerFilters}
@@ -48,6 +49,7 @@ final class ConsumerProgressStore {
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_ATTRIBUTES = 2;
     private static final byte VERSION_WITH_OFFSET_RESET = 2;
+    private static final byte VERSION_WITH_EXPIRED_COUNTS = 3;
     private static final byte VERSION_WITH_FAILURES = 2;
     private static final byte MIN_RECEIPT_NONCE_TAG = 1;
     private static final byte DELETED_TAG = 9;
@@ -245,14 +247,19 @@ final class ConsumerProgressStore {
     }
 
     static void putQueueHeader(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
+        ExpiredCounts expired = progress.expiredCounts();
+        boolean hasExpired = !expired.equals(ExpiredCounts.NONE);
         boolean wasReset = progress.minValidReceiptNonce() > 0;
-        ByteBuffer value = ByteBuffer.allocate(wasReset ? 26 : 18)
-                .put(wasReset ? VERSION_WITH_OFFSET_RESET : VERSION)
+        ByteBuffer value = ByteBuffer.allocate(hasExpired ? 42 : wasReset ? 26 : 18)
+                .put(hasExpired ? VERSION_WITH_EXPIRED_COUNTS : wasReset ? VERSION_WITH_OFFSET_RESET : VERSION)
                 .put((byte) (progress.hasStartOffset() ? 1 : 0))
                 .putLong(progress.baseOffset())
                 .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
-        if (wasReset) {
+        if (wasReset || hasExpired) {
             value.putLong(progress.minValidReceiptNonce());
+        }
+        if (hasExpired) {
+            value.putLong(expired.deadLettered()).putLong(expired.discarded());
         }
         batch.put(Family.PROGRESS, key(queue, HEADER_ROW_TYPE).array(), value.array());
     }
@@ -297,7 +304,7 @@ final class ConsumerProgressStore {
 
     private static void restoreQueueHeader(QueueProgress progress, ByteBuffer value) {
         byte version = value.get();
-        if (version != VERSION_WITH_OFFSET_RESET) {
+        if (version != VERSION_WITH_OFFSET_RESET && version != VERSION_WITH_EXPIRED_COUNTS) {
             requireVersion(version);
         }
         boolean opened = value.get() != 0;
@@ -307,7 +314,10 @@ final class ConsumerProgressStore {
                 base,
                 opened,
                 pull == NO_PULL_OFFSET ? OptionalLong.empty() : OptionalLong.of(pull),
-                version == VERSION_WITH_OFFSET_RESET ? value.getLong() : 0);
+                version == VERSION ? 0 : value.getLong());
+        if (version == VERSION_WITH_EXPIRED_COUNTS) {
+            progress.countExpired(new ExpiredCounts(value.getLong(), value.getLong()));
+        }
     }
 
     /**

@@ -14,8 +14,9 @@ public sealed interface ProgressChange {
     default Optional<ProgressChange> merge(ProgressChange next) {
         if (this instanceof Acked acked
                 && next instanceof Acked more
+                && acked.expired == more.expired
                 && acked.firstOffset + acked.count == more.firstOffset) {
-            return Optional.of(new Acked(acked.firstOffset, acked.count + more.count));
+            return Optional.of(new Acked(acked.firstOffset, acked.count + more.count, acked.expired));
         }
         if (this instanceof Leased leased
                 && next instanceof Leased more
@@ -45,10 +46,22 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** Acknowledges {@code count} consecutive offsets. */
-    record Acked(long firstOffset, int count) implements ProgressChange {
+    /**
+     * Acknowledges {@code count} consecutive offsets.
+     *
+     * @param expired whether the messages are discarded because their time to live has ended
+     */
+    record Acked(long firstOffset, int count, boolean expired) implements ProgressChange {
+
+        public Acked(long firstOffset, int count) {
+            this(firstOffset, count, false);
+        }
+
         @Override
         public void applyTo(QueueProgress progress) {
+            if (expired) {
+                progress.countExpired(new ExpiredCounts(0, progress.countUnacked(firstOffset, firstOffset + count)));
+            }
             progress.ack(firstOffset, firstOffset + count);
         }
     }

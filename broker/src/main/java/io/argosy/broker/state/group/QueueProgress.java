@@ -29,6 +29,7 @@ public final class QueueProgress {
     private long pullOffset;
     private boolean hasStartOffset;
     private long minValidReceiptNonce;
+    private ExpiredCounts expiredCounts = ExpiredCounts.NONE;
 
     public QueueProgress() {
         acked = new AckedOffsets(0);
@@ -39,6 +40,7 @@ public final class QueueProgress {
     public QueueProgress(QueueProgress source) {
         acked = new AckedOffsets(source.acked);
         leases = new LeaseRanges(source.leases);
+        expiredCounts = source.expiredCounts;
         nextOffset = source.nextOffset;
         pullOffset = source.pullOffset;
         hasStartOffset = source.hasStartOffset;
@@ -66,6 +68,20 @@ public final class QueueProgress {
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
     public long ackedOffsetsMemoryBytes() {
         return acked.memoryBytes();
+    }
+
+    /** Complete only in the applied state: the leader's view does not count moves to the dead-letter queue. */
+    ExpiredCounts expiredCounts() {
+        return expiredCounts;
+    }
+
+    void countExpired(ExpiredCounts more) {
+        expiredCounts = expiredCounts.plus(more);
+    }
+
+    long countUnacked(long from, long end) {
+        long first = Math.max(from, baseOffset());
+        return Math.max(0, end - first) - acked.count(first, end);
     }
 
     AckedOffsets acked() {
@@ -167,7 +183,7 @@ public final class QueueProgress {
         if (first >= end) {
             return 0;
         }
-        return end - first - acked.count(first, end) - countLeases(first, end, Lease::isSkipped);
+        return countUnacked(first, end) - countLeases(first, end, Lease::isSkipped);
     }
 
     /** Returns the lowest offset at or above the given one that is neither acknowledged nor leased. */

@@ -33,6 +33,7 @@ import java.util.Optional;
  *   7 offset reset          base, lowest valid receipt handle nonce (8); from feature level 3 on
  *   8 skipped               offset
  *   9 nacked                as leased, then failure (index); from feature level 8 on
+ *  10 discarded as expired  as acked; from feature level 18 on
  * </pre>
  *
  * @param groups the consumer group names, including at least those that the changes refer to
@@ -52,6 +53,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
     private static final int OP_RESET = 7;
     private static final int OP_SKIP = 8;
     private static final int OP_NACK = 9;
+    private static final int OP_DISCARD_EXPIRED = 10;
 
     public UpdateConsumerProgress {
         groups = List.copyOf(groups);
@@ -147,7 +149,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
 
         private void write(ProgressChange change) throws IOException {
             if (change instanceof ProgressChange.Acked acked) {
-                out.write((byte) OP_ACK);
+                out.write((byte) (acked.expired() ? OP_DISCARD_EXPIRED : OP_ACK));
                 out.writeUInt64NoTag(acked.firstOffset());
                 out.writeUInt32NoTag(acked.count());
             } else if (change instanceof ProgressChange.Leased leased) {
@@ -232,7 +234,8 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 case OP_OPEN -> new ProgressChange.Opened(in.readUInt64());
                 case OP_LEASE, OP_NACK ->
                     new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), readLease(texts, type == OP_NACK));
-                case OP_ACK -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
+                case OP_ACK, OP_DISCARD_EXPIRED ->
+                    new ProgressChange.Acked(in.readUInt64(), in.readUInt32(), type == OP_DISCARD_EXPIRED);
                 case OP_ADVANCE -> new ProgressChange.Advanced(in.readUInt64());
                 case OP_PULL_COMMIT -> new ProgressChange.PullCommitted(in.readUInt64());
                 case OP_RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());

@@ -86,6 +86,19 @@ public record ConditionalEnqueueApplier(
         if (topic.isEmpty() || topic.get().isDeleted()) {
             return Outcome.NO_SUCH_QUEUE;
         }
+        if (release.cause() instanceof ConditionalEnqueue.Expired expired) {
+            int first = 0;
+            for (int i = 0; i <= batch.count(); i++) {
+                if (i == batch.count()
+                        || !groupTable.ackExpiredMessage(expired.originals().get(i))) {
+                    if (first < i) {
+                        append(topic.get(), batch, first, i - first, MessageTtls.NONE, entry, entryTimeMillis);
+                    }
+                    first = i + 1;
+                }
+            }
+            return Outcome.DONE;
+        }
         if (!groupTable.ackLeasedMessage(
                 release.cause().deadLetteredOrRedrivenMessage().orElseThrow())) {
             return Outcome.NO_CAUSE;

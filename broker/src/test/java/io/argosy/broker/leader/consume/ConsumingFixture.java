@@ -542,6 +542,16 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     }
 
     @Override
+    public boolean hasExpiringMessages(int topicId) {
+        return false;
+    }
+
+    @Override
+    public long[] deadlines(int topicId, int queueId, long offset, int count) {
+        throw new AssertionError("a topic without expiry must not read deadlines");
+    }
+
+    @Override
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         return Math.max(0, Math.min(maxOffset(topicId, queueId), timestampMillis - firstStoredMillis));
     }

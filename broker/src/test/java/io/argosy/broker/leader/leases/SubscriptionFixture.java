@@ -10,8 +10,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/** The dependencies of a {@link SubscriptionDispatcher} without a broker: no filters, and unlimited attempts. */
-abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironment, LeaseTable.AttemptLimit {
+/** The dependencies of a {@link SubscriptionDispatcher} without a broker: no filters or expiry, and unlimited attempts. */
+abstract class SubscriptionFixture
+        implements SubscriptionFilters.FilterEnvironment, LeaseTable.AttemptLimit, MessageExpiry.Environment {
 
     /** Queue scans that run when the test triggers them. */
     final Deque<Runnable> pendingScans = new ArrayDeque<>();
@@ -27,7 +28,19 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
         FailingConsumerBackoff outage =
                 new FailingConsumerBackoff("g", "t", () -> false, consumers::monotonicMillis, new ManualLoop());
         return new SubscriptionDispatcher(
-                "g", 1, 1, inOrder, config, memory, (queue, change) -> {}, this, this, outage, consumers);
+                "g",
+                1,
+                1,
+                inOrder,
+                config,
+                memory,
+                (queue, change) -> {},
+                this,
+                this,
+                outage,
+                consumers,
+                this,
+                Optional.empty());
     }
 
     @Override
@@ -50,6 +63,41 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
 
     @Override
     public void onUnmatchedRedeliverySkipped(int queueId, long offset) {}
+
+    @Override
+    public boolean hasExpiringMessages() {
+        return false;
+    }
+
+    @Override
+    public long[] readDeadlines(int queueId, long offset, int count) {
+        throw new AssertionError("no message expires");
+    }
+
+    @Override
+    public long nowMillis() {
+        throw new AssertionError("no message expires");
+    }
+
+    @Override
+    public boolean isClockChecked() {
+        throw new AssertionError("no message expires");
+    }
+
+    @Override
+    public boolean discardsExpired() {
+        throw new AssertionError("no message expires");
+    }
+
+    @Override
+    public void deadLetterExpired(int queueId) {
+        throw new AssertionError("no message expires");
+    }
+
+    @Override
+    public void scheduleNextStep(Runnable action) {
+        throw new AssertionError("no message expires");
+    }
 
     @Override
     public boolean isLastAttempt(int attempt) {

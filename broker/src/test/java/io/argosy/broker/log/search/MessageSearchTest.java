@@ -18,6 +18,7 @@ import io.argosy.broker.log.search.MessageHistory.EventType;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CopyPendingToStore;
+import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
@@ -860,6 +861,44 @@ class MessageSearchTest {
         commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 7, "c1", 0, true)));
         commitConsumerProgress(billing, new ProgressChange.Acked(0, 1));
         assertThat(deliveryStateInTopic(topicId)).isEqualTo(MessageHistory.DeliveryState.DONE);
+    }
+
+    @Test
+    void historyTellsWhatEachGroupDidWithAnExpiredMessage() {
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        leader.send(sendRequest(Message.newBuilder()
+                .setTopic(resource("orders"))
+                .setSystemProperties(SystemProperties.newBuilder().setMessageId(id(1)))
+                .putUserProperties("ARGOSY_TTL_MS", "1000")
+                .setBody(ByteString.copyFromUtf8("body"))));
+        leader.commit(new CreateTopic(1, "%DLQ%b", 1, CreateTopic.RETENTION_DEFAULT));
+        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
+        int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
+        long now = leader.nowMillis.addAndGet(1000);
+        ProgressChange opened = new ProgressChange.Opened(0);
+        commitConsumerProgress(new GroupQueueKey("a", topicId, queueId), opened, new ProgressChange.Acked(0, 1, true));
+        commitConsumerProgress(
+                new GroupQueueKey("b", topicId, queueId),
+                opened,
+                new ProgressChange.Leased(0, 1, new Lease(0, now, 0, "", 0, false)));
+        commitConsumerProgress(new GroupQueueKey("c", topicId, queueId), opened);
+        commitConsumerProgress(new GroupQueueKey("d", topicId, queueId), new ProgressChange.PullCommitted(0));
+        ByteBuffer bytes = leader.messages(topicId, queueId).get(0).bytes();
+        int dlqId = leader.topics.topic("%DLQ%b").orElseThrow().topicId();
+        var move = new ConditionalEnqueue(
+                now,
+                new ConditionalEnqueue.Expired(
+                        List.of(new ConditionalEnqueue.LeasedMessage("b", topicId, queueId, 0, 0))),
+                new PublishBatch.Builder(dlqId, 0, now, PublishBatch.ClientHash.NONE, 1, bytes.remaining())
+                        .add(bytes, bytes.position(), bytes.remaining(), 0)
+                        .build());
+        leader.commit(move);
+        leader.commit(move);
+
+        assertThat(eventTypes(id(1))).containsExactly(EventType.STORED, EventType.EXPIRED, EventType.DEAD_LETTER);
+        assertThat(history(id(1)).groupStatuses())
+                .extracting(status -> status.state().name())
+                .containsExactly("EXPIRED", "DEAD_LETTER", "EXPIRED_PENDING", "UNREAD");
     }
 
     @Test

@@ -212,6 +212,13 @@ public final class MetricCatalog {
                     "argosy_group_dead_letters_total",
                     "Messages moved to the dead-letter queue of the consumer group",
                     "group"),
+            counter(
+                    "argosy_group_expired_total",
+                    "Messages whose time to live ended before the consumer group processed them. The action is"
+                            + " dead-letter or discard",
+                    "action",
+                    "group",
+                    "topic"),
             gauge(
                     "argosy_group_omitted",
                     "Consumer groups that have no metrics because there are more than 10,000 pairs of"

@@ -263,6 +263,11 @@ public final class InspectRaftLogCommand extends ParentCommand {
                                 + atomicSend.targets() + ", acknowledging "
                                 + atomicSend.ackedMessages().size();
                     }
+                    if (release.cause() instanceof ConditionalEnqueue.Expired expired) {
+                        String group = expired.originals().get(0).group();
+                        body.put("consumerGroup", group);
+                        yield "expired messages of " + group + ": " + describePublish(body, release.messages());
+                    }
                     if (release.cause().deadLetteredOrRedrivenMessage().isEmpty()) {
                         yield "due now: " + describePublish(body, release.messages());
                     }
