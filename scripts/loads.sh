@@ -16,6 +16,8 @@ Usage: scripts/loads.sh [--load NAME] [--minutes N] [--dir DIR] [--base-port POR
                       questions      50,000 open transactions, whose producer is connected to a follower
                       timers         a search through 400,000 delayed messages, 21 times
                       subscriptions  100,000 subscriptions with filters
+                      priority       urgent messages overtake a backlog of 1,000,000 messages
+                      expiry         1,000,000 expired messages are discarded, and dead-lettered
                       held           six consumer groups have 870,000 messages in flight
   --minutes N       time limit of each workload (default 6)
   --dir DIR         cluster directory, which is wiped first (default ./data/loads)
@@ -23,6 +25,7 @@ Usage: scripts/loads.sh [--load NAME] [--minutes N] [--dir DIR] [--base-port POR
 
 Each of the three replicas has a heap of 256 MiB. For each workload, one line shows its duration, the replicas that exited,
 the number of leader changes, each replica's peak heap and resident memory, and the result.
+JAVA_OPTS="-Dargosy.backlog=N -Dargosy.bodyBytes=N" changes the backlog of priority and expiry (default body: 100 bytes).
 
 Exit codes: 1 if a replica exited, the leader changed or a workload did not finish; 2 for an invalid option.
 
@@ -40,8 +43,8 @@ while [ $# -gt 0 ]; do
     --load)
       need "$1" "the name of a load" "${2:-}"
       case $2 in
-        redrive | orphans | ordered | filters | questions | timers | subscriptions | held) options+=("$1" "$2"); shift 2 ;;
-        *) reject "$1 takes redrive, orphans, ordered, filters, questions, timers, subscriptions or held, not '$2'" ;;
+        redrive | orphans | ordered | filters | questions | timers | subscriptions | priority | expiry | held) options+=("$1" "$2"); shift 2 ;;
+        *) reject "$1 takes redrive, orphans, ordered, filters, questions, timers, subscriptions, priority, expiry or held, not '$2'" ;;
       esac ;;
     --minutes) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     -h | --help) usage; exit 0 ;;

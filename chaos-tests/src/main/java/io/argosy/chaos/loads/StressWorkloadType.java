@@ -9,6 +9,8 @@ enum StressWorkloadType {
     questions,
     timers,
     subscriptions,
+    priority,
+    expiry,
     held;
 
     StressWorkload createWorkload() {
@@ -20,6 +22,8 @@ enum StressWorkloadType {
             case questions -> new TransactionChecksWorkload();
             case timers -> new DelayedMessageSearchWorkload();
             case subscriptions -> new ManySubscriptionsWorkload();
+            case priority -> new PriorityWorkload();
+            case expiry -> new ExpiryWorkload();
             case held -> new UnackedMessagesWorkload();
         };
     }
