@@ -1,7 +1,5 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import static io.argosy.wire.protocol.PushBatchSizePolicy.MESSAGES_MAX;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
@@ -55,8 +53,7 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        int limit =
-                PushBatchSizePolicy.isLargeBatchRequested(request) ? MESSAGES_MAX : ReceiveAndPullFieldCodec.BATCH_MAX;
+        int limit = PushBatchSizePolicy.responseLimit(request, ReceiveAndPullFieldCodec.BATCH_MAX);
         LeaseMode push = LeaseRenewalTerms.hasRenewalFlag(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         int batchBytesMax = RangeDelivery.bytesMax(request);
         ReceiveRequest decoded = new ReceiveRequest(

@@ -109,10 +109,11 @@ class ConsumeServiceTest {
 
     @Test
     void largeBatchesGoOnlyToPushConsumersWithSpareCacheCapacity() {
-        f.publish(0, 300);
+        f.publish(0, 800);
 
-        assertThat(f.call("c1", pushRequest("g").setBatchSize(129)).messages()).hasSize(128);
-        assertThat(f.call("c1", pushRequest("g").setBatchSize(128)).messages()).hasSize(32);
+        assertThat(f.call("c1", pushRequest("g").setBatchSize(2000)).messages()).hasSize(512);
+        assertThat(f.call("c1", pushRequest("g").setBatchSize(200)).messages()).hasSize(100);
+        assertThat(f.call("c1", pushRequest("g").setBatchSize(40)).messages()).hasSize(32);
         assertThat(f.call("c2", receiveRequest("g").setBatchSize(129)).messages())
                 .hasSize(32);
     }

@@ -105,9 +105,7 @@ final class ClientListenerFactoryTest {
     void clientCanVerifyTheServerCertificate() throws Exception {
         SelfSignedCertificate certificate = SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom());
         Server checked = TestListeners.start(
-                ClientPortTls.of(certificate),
-                ClientLimits.fromProcessResources(0),
-                new OneGroup().bindService());
+                ClientPortTls.of(certificate), ClientLimits.fromProcessResources(0), new OneGroup().bindService());
         try {
             assertThat(queryBrokerGroupName(NettyChannelBuilder.forAddress("localhost", checked.getPort())
                             .sslContext(GrpcSslContexts.forClient()

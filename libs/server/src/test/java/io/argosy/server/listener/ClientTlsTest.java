@@ -103,9 +103,7 @@ final class ClientTlsTest {
                 now,
                 RANDOM);
         server = TestListeners.start(
-                tls,
-                ClientLimits.fromProcessResources(0),
-                ServerInterceptors.intercept(echoService, echoService));
+                tls, ClientLimits.fromProcessResources(0), ServerInterceptors.intercept(echoService, echoService));
     }
 
     @AfterEach

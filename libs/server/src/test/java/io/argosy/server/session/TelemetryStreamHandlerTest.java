@@ -241,7 +241,7 @@ final class TelemetryStreamHandlerTest {
                 new TestStream("c1").send(CONSUMER_SETTINGS).awaitResponse(0).getSettings();
 
         assertThat(settings.getSubscription().getFifo()).isFalse();
-        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(129);
+        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(1024);
         assertThat(settings.getSubscription().getLongPollingTimeout().getSeconds())
                 .isEqualTo(20);
         RetryPolicy backoff = settings.getBackoffPolicy();
