@@ -3,6 +3,7 @@ package io.argosy.broker;
 import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftConfig.ElectionTiming;
@@ -37,6 +38,7 @@ import java.util.stream.Collectors;
  *     topic routes from brokers
  * @param tls the TLS settings for clients and other servers
  * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
+ * @param disconnectTimeout how long a push consumer of Argosy's client keeps its messages without a connection
  * @param acceptsRemotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
  * @param openTo which clients may connect while access control is not enforced
  * @param raft the timing, limits and log storage of Raft
@@ -59,6 +61,7 @@ public record BrokerConfig(
         List<HostPort> nameServers,
         ServerTlsConfig tls,
         int connectionsPerAddress,
+        Duration disconnectTimeout,
         boolean acceptsRemotingClients,
         OpenTo openTo,
         Raft raft,
@@ -125,6 +128,7 @@ public record BrokerConfig(
                 nameServers,
                 ServerTlsConfig.DEFAULT,
                 0,
+                ClientRegistry.DISCONNECTED_EXPIRY,
                 true,
                 OpenTo.EVERYBODY,
                 Raft.DEFAULT,
@@ -181,6 +185,7 @@ public record BrokerConfig(
                 nameServers,
                 newTls,
                 connectionsPerAddress,
+                disconnectTimeout,
                 acceptsRemotingClients,
                 openTo,
                 newRaft,

@@ -5,6 +5,7 @@ import static io.argosy.wire.name.ResourceNames.GROUP_CHARS_MAX;
 import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.hosts.OwnSlotFinder;
 import io.argosy.broker.leader.access.OpenTo;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -18,6 +19,7 @@ import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ListenAddressKeys;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerConfigKeys;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.tls.ServerTlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,6 +99,13 @@ final class BrokerConfigKeys {
             0,
             "Maximum client connections per IP address; 0 means unlimited. All clients behind a proxy"
                     + " share one address");
+    static final ConfigKey<Duration> CLIENT_DISCONNECT_TIMEOUT = ConfigKey.of(
+            "client.disconnectTimeout",
+            ConfigValueType.duration(
+                    Duration.ofSeconds(3), LeaseRenewalTerms.LEASE_DURATION.minus(LeaseRenewalTerms.INTERVAL)),
+            ClientRegistry.DISCONNECTED_EXPIRY,
+            "How long a push consumer of the Argosy Java client keeps its unacknowledged messages after its connection"
+                    + " closes. If it reconnects later, two consumers can process one message at the same time");
     static final ConfigKey<OpenTo> CLIENT_ANONYMOUS_ACCESS_SCOPE = ConfigKey.of(
             "client.openTo",
             ConfigValueType.oneOf(OpenTo.class),
@@ -268,6 +277,7 @@ final class BrokerConfigKeys {
             ServerConfigKeys.CLIENT_TLS,
             ServerConfigKeys.CLIENT_TLS_USER_CA,
             CLIENT_CONNECTIONS_PER_ADDRESS,
+            CLIENT_DISCONNECT_TIMEOUT,
             ServerConfigKeys.CLIENT_REMOTING,
             CLIENT_ANONYMOUS_ACCESS_SCOPE,
             PEER_HOST,
@@ -351,6 +361,7 @@ final class BrokerConfigKeys {
                         c.get(NAMESRV),
                         tls,
                         c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
+                        c.get(CLIENT_DISCONNECT_TIMEOUT),
                         c.get(ServerConfigKeys.CLIENT_REMOTING),
                         c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
                         new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),

@@ -150,7 +150,7 @@ final class ReplicaWiring {
                         config.dataDir(),
                         state.machine(),
                         directory.store::recoveryEpoch));
-        return new LeaderWiring(
+        LeaderWiring leader = new LeaderWiring(
                 new LeaderWiring.Dependencies(
                         config.group(),
                         context.self,
@@ -173,6 +173,8 @@ final class ReplicaWiring {
                         () -> context.clock.isComparedWithPeers() || hasAtMostOneVoter(node.status()),
                         context.nanoClock),
                 lifecycle);
+        leader.clients().setPushConsumerDisconnectTimeout(config.disconnectTimeout());
+        return leader;
     }
 
     private static void flushUnlessClosed(ReplicatedState state) {

@@ -57,6 +57,17 @@ final class BrokerConfigTest {
     }
 
     @Test
+    void disconnectTimeoutMustAllowAReconnectAndEndBeforeTheLeases() {
+        assertThat(config(MINIMAL_YAML).disconnectTimeout()).hasSeconds(12);
+        assertThat(config(MINIMAL_YAML, "client.disconnectTimeout=3s").disconnectTimeout())
+                .hasSeconds(3);
+        for (String value : List.of("2s", "21s")) {
+            assertThatThrownBy(() -> config(MINIMAL_YAML, "client.disconnectTimeout=" + value))
+                    .hasMessageContainingAll("client.disconnectTimeout", "3s", "20s");
+        }
+    }
+
+    @Test
     void deploymentGuideConfigListensOnNonLoopbackAddresses() throws IOException {
         BrokerConfig config =
                 config(yamlBlock("deploy.md", "# Use this file on every host. 'argosy broker"), "self=mq1");

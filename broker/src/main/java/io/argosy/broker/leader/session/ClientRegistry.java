@@ -58,9 +58,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * The period of inactivity after which a client without a connection counts as gone. RocketMQ gRPC clients
      * reconnect after a second and send a heartbeat every 10 s.
      */
-    static final Duration DISCONNECTED_EXPIRY = Duration.ofSeconds(12);
+    public static final Duration DISCONNECTED_EXPIRY = Duration.ofSeconds(12);
 
     private static final long REPORT_DELAY_TOLERANCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Argosy's push consumer sends a heartbeat one second after a disconnect. Earlier activity may be a late report. */
+    private static final long RECONNECT_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** How long a new leader treats unknown clients as alive. RocketMQ gRPC heartbeats are up to 30 s apart. */
     public static final Duration NEW_LEADER_GRACE = Duration.ofSeconds(35);
@@ -98,6 +101,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** The clients whose last connection has ended, until they reconnect or count as gone. */
     private final Set<String> disconnectedClients = ConcurrentHashMap.newKeySet();
 
+    private volatile Duration pushConsumerDisconnectTimeout = DISCONNECTED_EXPIRY;
     private volatile long newLeaderGraceEndNanos;
     private volatile long leaderSinceNanos;
     /** When this replica last reported its clients to the leader. Only one thread creates these reports. */
@@ -127,6 +131,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         this.leaderSinceNanos = nanoClock.getAsLong();
         this.newLeaderGraceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
         this.lastReportNanos = nanoClock.getAsLong();
+    }
+
+    /** Replaces {@link #DISCONNECTED_EXPIRY} for the push consumers of Argosy's client. */
+    public void setPushConsumerDisconnectTimeout(Duration timeout) {
+        pushConsumerDisconnectTimeout = timeout;
     }
 
     private static final class TrackedClient {
@@ -240,7 +249,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return clientCountsByUser.getOrDefault(user, 0);
     }
 
-    /** Records the end of a connection. After a client's last one, {@link #DISCONNECTED_EXPIRY} applies. */
+    /** Records the end of a connection. After a client's last one, its disconnect timeout starts. */
     public void onConnectionEnded(String clientId, Object connection) {
         TrackedClient client = clients.get(clientId);
         if (client == null || !client.hasConnection(connection)) {
@@ -686,7 +695,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 || client.disconnectedNanos - leaderSinceNanos < 0) {
             return true;
         }
-        if (nowNanos - client.disconnectedNanos < DISCONNECTED_EXPIRY.toNanos()) {
+        if (nowNanos - client.disconnectedNanos < disconnectTimeoutNanos(client)) {
             return false;
         }
         if (!client.departed) {
@@ -694,6 +703,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             markDeparted(clientId);
         }
         return true;
+    }
+
+    private long disconnectTimeoutNanos(TrackedClient client) {
+        if (client.type != ClientKind.PUSH_CONSUMER || !client.library.isArgosy()) {
+            return DISCONNECTED_EXPIRY.toNanos();
+        }
+        long configuredNanos = pushConsumerDisconnectTimeout.toNanos();
+        // A consumer that appears to have reconnected has until its next regular heartbeat to confirm that.
+        boolean reconnected = client.lastSeenNanos - client.disconnectedNanos > RECONNECT_NANOS_MIN;
+        return reconnected ? Math.max(configuredNanos, DISCONNECTED_EXPIRY.toNanos()) : configuredNanos;
     }
 
     /** Merges another replica's report about its clients into this registry. */

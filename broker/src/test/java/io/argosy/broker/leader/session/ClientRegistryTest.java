@@ -22,6 +22,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A client that dies says nothing, but its connections end. */
 class ClientRegistryTest {
@@ -66,6 +68,44 @@ class ClientRegistryTest {
         assertThat(clients.alive("c1")).isFalse();
         advanceTime(300);
         assertThat(goneClients).as("told once").containsExactly("c1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, PUSH_CONSUMER, argosy-client/1, 3",
+        "20, PUSH_CONSUMER, argosy-client/1, 20",
+        "3, PUSH_CONSUMER, 5.2.0, 12",
+        "3, SIMPLE_CONSUMER, argosy-client/1, 12"
+    })
+    void disconnectTimeoutAppliesOnlyToArgosyPushConsumers(int timeout, ClientKind kind, String version, int expected) {
+        disconnectWithTimeout(timeout, kind, version);
+
+        advanceTime(expected - 1);
+        assertThat(goneClients).isEmpty();
+        advanceTime(1);
+        assertThat(goneClients).containsExactly("c1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, true", "1990, false"})
+    void heartbeatAfterADisconnectOutlastsAShortTimeoutButALateReportDoesNot(int ageMillis, boolean alive) {
+        disconnectWithTimeout(3, ClientKind.PUSH_CONSUMER, "argosy-client/1");
+        advanceTime(2);
+
+        clients.mergeReplicaReport(ClientReport.newBuilder()
+                .addSeen(ClientSighting.newBuilder().setClientId("c1").setAgeMillis(ageMillis))
+                .build());
+        advanceTime(9);
+
+        assertThat(clients.alive("c1")).isEqualTo(alive);
+    }
+
+    private void disconnectWithTimeout(int seconds, ClientKind kind, String version) {
+        clients.setPushConsumerDisconnectTimeout(Duration.ofSeconds(seconds));
+        clients.touch("c1", firstConnection);
+        clients.onActivity("c1", kind, "billing");
+        clients.onLibraryInfo("c1", new ClientLibraryInfo("JAVA", version, "", ""));
+        clients.onConnectionEnded("c1", firstConnection);
     }
 
     @Test

@@ -89,6 +89,7 @@ public final class BrokerSessions implements AutoCloseable {
     private final Map<String, GroupSession> sessionsByBrokerGroup = new ConcurrentHashMap<>();
     private final Runnable stopHeartbeats;
     private final Runnable stopSettingsSync;
+    private final Runnable stopWatchingConnections;
     private volatile boolean closed;
 
     public BrokerSessions(ClusterLink link, RequestHeaderSigner signer, Owner owner) {
@@ -97,6 +98,17 @@ public final class BrokerSessions implements AutoCloseable {
         this.owner = owner;
         this.stopHeartbeats = link.schedulePeriodic(HEARTBEAT_INTERVAL, this::heartbeat);
         this.stopSettingsSync = link.schedulePeriodic(SETTINGS_SYNC_INTERVAL, this::resendSettings);
+        this.stopWatchingConnections = link.addConnectionLossListener(this::onConnectionLost);
+    }
+
+    /**
+     * The broker's disconnect timeout can be shorter than the heartbeat interval, and a push consumer with a full cache
+     * sends no other requests. The delay ensures that the broker sees the heartbeat after the disconnect.
+     */
+    private void onConnectionLost() {
+        if (owner.type() == ClientType.PUSH_CONSUMER) {
+            link.trySchedule(REOPEN_DELAY_MILLIS, this::heartbeat);
+        }
     }
 
     /** Opens a session with the broker group, unless one exists. */
@@ -115,6 +127,9 @@ public final class BrokerSessions implements AutoCloseable {
     }
 
     private void heartbeat() {
+        if (closed) {
+            return;
+        }
         HeartbeatRequest.Builder request = HeartbeatRequest.newBuilder().setClientType(owner.type());
         owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
         sessionsByBrokerGroup.values().forEach(GroupSession::open);
@@ -144,6 +159,7 @@ public final class BrokerSessions implements AutoCloseable {
         closed = true;
         stopHeartbeats.run();
         stopSettingsSync.run();
+        stopWatchingConnections.run();
         NotifyClientTerminationRequest.Builder request = NotifyClientTerminationRequest.newBuilder();
         owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
 

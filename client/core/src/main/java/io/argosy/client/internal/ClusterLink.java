@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -37,6 +38,7 @@ public final class ClusterLink implements AutoCloseable {
     private final RouteCache routes;
     private final StaleRouteRefresher staleRoutes = new StaleRouteRefresher(this);
     private final AtomicInteger nextServerIndex = new AtomicInteger();
+    private final Set<Runnable> connectionLossListeners = new CopyOnWriteArraySet<>();
     private volatile boolean closed;
 
     /**
@@ -69,7 +71,14 @@ public final class ClusterLink implements AutoCloseable {
     private void onConnectionLost(HostPort server) {
         if (!closed) {
             leaders.onConnectionLost(server);
+            connectionLossListeners.forEach(Runnable::run);
         }
+    }
+
+    /** Runs the listener on a network thread whenever a connection is lost, until the returned action is run. */
+    Runnable addConnectionLossListener(Runnable listener) {
+        connectionLossListeners.add(listener);
+        return () -> connectionLossListeners.remove(listener);
     }
 
     // --- Time.
