@@ -22,7 +22,7 @@ cluster_formation.classic_config.nodes.1 = node1@localhost
 cluster_formation.classic_config.nodes.2 = node2@localhost
 cluster_formation.classic_config.nodes.3 = node3@localhost
 EOF
-  # With RABBITMQ_ALLOW_INPUT, the start script replaces itself with the server, which so keeps the recorded process ID.
+  # With RABBITMQ_ALLOW_INPUT, the start script replaces itself with the server, so it keeps the recorded process ID.
   launch "rabbitmq-$n" "$work/logs/$n.log" env HOME="$data" RABBITMQ_NODENAME="node$n@localhost" \
     RABBITMQ_CONFIG_FILE="$data/$n.conf" RABBITMQ_DIST_PORT="$(peer "$n")" RABBITMQ_ALLOW_INPUT=true \
     ERL_CRASH_DUMP="$work/logs/$n.dump" RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-noinput $erlang_flags" rabbitmq-server

@@ -255,7 +255,13 @@ final class BrokerComparisonRunner {
 
     private void measureWithReplicaDelay() throws IOException, InterruptedException {
         stopAllExcept(ComparisonWorkload.DELAYED_THROUGHPUT, List.of());
-        Closeable delay = replicaDelay.start();
+        Closeable delay;
+        try {
+            delay = replicaDelay.start();
+        } catch (IOException e) {
+            recordFailure(ComparisonWorkload.DELAYED_THROUGHPUT, ARGOSY, 0, e);
+            return;
+        }
         try (delay) {
             measureOnNewTopic(
                     ComparisonWorkload.DELAYED_THROUGHPUT, candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));

@@ -79,11 +79,16 @@ final class ConsumingSender implements Sender {
         }
     }
 
-    /** Sends a message that is not counted, and waits until the consumer has started to receive. */
+    /** Sends uncounted messages until the consumer receives one. A new consumer group may skip the first ones. */
     @Override
     public void sendAndWait(String topic, byte[] body) throws Exception {
-        sender.sendAndWait(topic, new byte[body.length]);
-        await(() -> consuming);
+        for (int seconds = 0; !consuming; seconds++) {
+            if (seconds == TIMEOUT_SECONDS) {
+                throw new TimeoutException("the consumer received nothing within " + seconds + " s");
+            }
+            sender.sendAndWait(topic, new byte[body.length]);
+            DeadlineSleeper.sleepSeconds(1);
+        }
     }
 
     /** Also waits for the delivery of every acknowledged send, so that a lost message fails the run. */

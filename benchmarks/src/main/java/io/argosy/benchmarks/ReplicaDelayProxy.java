@@ -2,6 +2,7 @@ package io.argosy.benchmarks;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -48,8 +49,11 @@ final class ReplicaDelayProxy implements Closeable {
         PORTS.forEach(port -> arguments.add(port.toString()));
         script.run(arguments.toArray(String[]::new));
         for (int port : PORTS) {
-            ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress(PROXY_HOST, port));
+            ServerSocketChannel server = ServerSocketChannel.open();
             start(server, () -> {
+                // The start scripts would otherwise find the port in use.
+                awaitReplica(port);
+                server.bind(new InetSocketAddress(PROXY_HOST, port));
                 while (true) {
                     SocketChannel client = server.accept();
                     start(client, () -> connect(client, port));
@@ -58,10 +62,25 @@ final class ReplicaDelayProxy implements Closeable {
         }
     }
 
+    private static void awaitReplica(int port) throws IOException, InterruptedException {
+        while (true) {
+            try {
+                connectToReplica(port).close();
+                return;
+            } catch (ConnectException notStarted) {
+                Thread.sleep(100);
+            }
+        }
+    }
+
+    private static SocketChannel connectToReplica(int port) throws IOException {
+        SocketChannel channel = SocketChannel.open().bind(new InetSocketAddress(PROXY_HOST, 0));
+        channel.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        return channel;
+    }
+
     private void connect(SocketChannel client, int port) throws IOException, InterruptedException {
-        try (SocketChannel target = SocketChannel.open()) {
-            target.bind(new InetSocketAddress(PROXY_HOST, 0))
-                    .connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        try (SocketChannel target = connectToReplica(port)) {
             start(client, () -> forward(target, client));
             forward(client, target);
         }
