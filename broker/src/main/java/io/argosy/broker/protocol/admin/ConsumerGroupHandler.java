@@ -216,9 +216,14 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     private List<String> warningsForOffsetConsumers(GroupView group, List<Assignment> assignments) {
         SortedSet<String> names =
                 new TreeSet<>(dependencies.leader().remotingGroups().topics(group.name()));
-        group.queues().stream()
-                .filter(queue -> queue.pullOffset().orElse(-1) >= queue.baseOffset())
-                .forEach(queue -> names.add(topicName(queue.topicId())));
+        // A pull consumer that chooses its own queues announces no topic.
+        if (dependencies
+                .leader()
+                .clients()
+                .pullConsumers("", group.name()::equals)
+                .containsKey(group.name())) {
+            group.queues().forEach(queue -> names.add(topicName(queue.topicId())));
+        }
         assignments.forEach(assignment -> names.add(assignment.topic()));
         List<String> warnings = new ArrayList<>();
         names.stream()

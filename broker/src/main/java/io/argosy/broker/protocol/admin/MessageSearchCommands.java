@@ -237,6 +237,9 @@ final class MessageSearchCommands {
     }
 
     private Optional<Long> deadlineMillis(MessageHistory.QueuePosition position) {
+        if (!queues.hasExpiringMessages(position.topicId())) {
+            return Optional.empty();
+        }
         return queues.rangeAt(position.topicId(), position.queueId(), position.offset())
                 .map(range -> range.deadlineMillis((int) (position.offset() - range.baseOffset())))
                 .filter(millis -> millis != ConsecutiveMessageRange.NO_DEADLINE);
@@ -293,7 +296,11 @@ final class MessageSearchCommands {
                 .setQueueId(message.queueId())
                 .setStoredMillis(message.storedMillis());
         missing.ifPresent(permission -> found.setLacks(permission.toString()));
-        message.offset().ifPresent(found::setOffset);
+        message.offset().ifPresent(offset -> {
+            found.setOffset(offset);
+            deadlineMillis(new MessageHistory.QueuePosition(message.topicId(), message.queueId(), offset))
+                    .ifPresent(found::setExpiresMillis);
+        });
         message.dueMillis().ifPresent(found::setDueMillis);
         return found.build();
     }
