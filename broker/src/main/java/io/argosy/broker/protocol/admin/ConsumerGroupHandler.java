@@ -153,6 +153,12 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .addAllConflicts(remoting.conflicts(request.getName()))
                 .setCanComeBack(call.allReplicasSupportUndo());
         mode.ifPresent(response::setRemotingMode);
+        groupTable()
+                .expiredCounts(request.getName())
+                .forEach((topicId, counts) -> response.addExpiredBuilder()
+                        .setTopic(topicName(topicId))
+                        .setDeadLettered(counts.deadLettered())
+                        .setDiscarded(counts.discarded()));
         new TopicAndGroupStatistics(dependencies)
                 .pendingRetries(request.getName(), found.get().queues())
                 .ifPresent(response::setPendingRetries);

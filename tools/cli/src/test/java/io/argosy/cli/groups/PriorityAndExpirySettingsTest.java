@@ -174,4 +174,22 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
         assertThat(group.at("/queues/1/levelAgeMillis").asLong()).isPositive();
         assertThat(group.get("warnings")).isEmpty();
     }
+
+    @Test
+    void discardedMessageIsCountedAndExplained() {
+        runOk("topic create stale --queues 1 --ttl 1ms");
+        runOk("group create discarder --if-expired discard");
+        try (Producer producer = client.producer().build()) {
+            String id = producer.send(Message.of("stale", new byte[1])).messageId();
+            producer.send(Message.builder("stale", new byte[1])
+                    .ttl(Duration.ofHours(1))
+                    .build());
+            runOk("consume stale --group discarder --count 1");
+
+            await().untilAsserted(
+                            () -> run("group describe discarder").assertOutContains("0 dead-lettered, 1 discarded"));
+            await().untilAsserted(() ->
+                    run("message explain", id).assertOutContains("discarder: discarded, because its time to live"));
+        }
+    }
 }
