@@ -80,8 +80,11 @@ class QuotasTest {
     }
 
     private static double readQuotaMetric(String what, String user, String quota) throws Exception {
+        return readMetric("argosy_user_" + what + "_total{quota=\"" + quota + "\",user=\"" + user + "\"} ");
+    }
+
+    private static double readMetric(String series) throws Exception {
         URI metrics = URI.create("http://" + cluster.broker(1).opsAddress() + "/metrics");
-        String series = "argosy_user_" + what + "_total{quota=\"" + quota + "\",user=\"" + user + "\"} ";
         return HTTP.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
                 .body()
                 .lines()
@@ -108,7 +111,8 @@ class QuotasTest {
     }
 
     @Test
-    void everyMessageOfADeliveredBatchCountsAgainstTheQuota() {
+    void everyMessageOfADeliveredBatchCountsInTheQuotaAndTheMetrics() throws Exception {
+        double deliveredBefore = readMetric("argosy_deliver_total ");
         try (ArgosyClient client = client("ranges")) {
             sendBatch(client, "pushed", 30);
             client.pushConsumer("pushing")
@@ -119,6 +123,7 @@ class QuotasTest {
             await().atMost(Duration.ofMinutes(1))
                     .untilAsserted(() -> assertThat(readQuotaMetric("slowed", "ranges", "messages-out"))
                             .isPositive());
+            assertThat(readMetric("argosy_deliver_total ")).isEqualTo(deliveredBefore + 30);
         }
     }
 

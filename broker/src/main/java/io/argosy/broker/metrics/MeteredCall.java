@@ -6,6 +6,7 @@ import io.argosy.broker.protocol.rocketmq.DelegatingResponseSink;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.protocol.RangeDelivery;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
@@ -31,9 +32,6 @@ record MeteredCall(
     private static final byte STATUS_FIELD = 0x0a;
 
     private static final byte CODE_FIELD = 0x08;
-
-    /** The protobuf tag of {@code Message message = 2}, with which a response that delivers a message begins. */
-    private static final byte MESSAGE_FIELD = 0x12;
 
     @Override
     public void handle(CallContext context, ByteString request, ResponseSink sink) {
@@ -81,11 +79,10 @@ record MeteredCall(
 
         @Override
         public void next(ByteString response) {
-            if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD) {
-                deliveredCounter.increment();
-            }
             int code = readStatusCode(response);
-            if (code != 0 && code != Code.OK_VALUE && code != Code.MESSAGE_NOT_FOUND_VALUE) {
+            if (code == 0) {
+                deliveredCounter.increment(RangeDelivery.messageCount(response));
+            } else if (code != Code.OK_VALUE && code != Code.MESSAGE_NOT_FOUND_VALUE) {
                 Code named = Code.forNumber(code);
                 onRejected.accept(named == null ? Integer.toString(code) : named.name());
             }

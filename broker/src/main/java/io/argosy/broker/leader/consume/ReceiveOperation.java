@@ -223,7 +223,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             opened.retrySoon();
             return false;
         }
-        SubscriptionDispatcher.LeaseRequest claim = leaseRequest(now);
+        // A retry gets all messages of the lost response, even if the size estimate has changed since.
+        SubscriptionDispatcher.LeaseRequest claim = leaseRequest(now, messagesMax);
+        int fitting = fittingMessages();
         LeasedBatch delivery = subscription.leases.leasesForRetriedReceive(claim, now);
         boolean hasMessages = !delivery.isEmpty() || subscription.hasMessages();
         if (hasMessages && !memory.reserve()) {
@@ -231,7 +233,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return true;
         }
         if (delivery.isEmpty()) {
-            delivery = subscription.lease(claim);
+            delivery = subscription.lease(fitting < messagesMax ? leaseRequest(now, fitting) : claim);
         }
         if (delivery.isEmpty()) {
             if (consumeService.term().consumerCrashTracker().isTestingSuspectedPoisonMessage(clientId)) {
@@ -266,7 +268,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /** Computes the lease at delivery time, because the consumer group's settings can change during a long poll. */
-    private SubscriptionDispatcher.LeaseRequest leaseRequest(long nowMillis) {
+    private SubscriptionDispatcher.LeaseRequest leaseRequest(long nowMillis, int messages) {
         Lease.Kind kind;
         long leaseMillis;
         if (!autoRenew) {
@@ -288,7 +290,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         // ID, its key would be 0, so use the lease's unique number (nonce) instead.
         long key = receiveAttemptKey == 0 && autoRenew ? nonce : receiveAttemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
-                fittingMessages(), clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
+                messages, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
     }
 
     /** Estimates how many messages fit into a response with ranges, because surplus leases are undone one by one. */
@@ -429,7 +431,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
         var loader = new LeasedMessageLoader(
                 consumeService.queueMessages(), topic.topicId(), delivery, memory, batchBytesMax);
-        CompletableFuture<LeasedMessageLoader> loading = loader.load();
+        // Inside a stage, a read that throws also reaches onDeliveryFailed.
+        CompletableFuture<LeasedMessageLoader> loading =
+                CompletableFuture.completedFuture(loader).thenCompose(LeasedMessageLoader::load);
         Executor responder = loading.isDone() && confirmed.isDone() ? Runnable::run : workers();
         CompletableFuture<Void> unused = loading.thenAcceptBothAsync(
                         confirmed, (loaded, done) -> respond(delivery, loaded), responder)

@@ -1,13 +1,9 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.WireFormat;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
-import io.argosy.proto.v1.RangeReceiveResponse;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.util.function.LongSupplier;
 
 /** Charges the messages in a call's responses to the user's quota. */
@@ -24,24 +20,10 @@ final class QuotaChargingSink extends DelegatingResponseSink {
 
     @Override
     public void next(ByteString response) {
-        int messages = messageCount(response);
+        int messages = RangeDelivery.messageCount(response);
         if (messages > 0) {
             quota.charge(TrafficDirection.OUT, messages, response.size(), nanoClock.getAsLong());
         }
         super.next(response);
-    }
-
-    /** Reads only the first field, which shows whether a receive or pull response delivers messages. */
-    private static int messageCount(ByteString response) {
-        CodedInputStream in = response.newCodedInput();
-        try {
-            return switch (WireFormat.getTagFieldNumber(in.readTag())) {
-                case RangeReceiveResponse.MESSAGE_FIELD_NUMBER -> 1;
-                case RangeReceiveResponse.MESSAGE_COUNT_FIELD_NUMBER -> in.readUInt32();
-                default -> 0;
-            };
-        } catch (IOException e) {
-            throw new UncheckedIOException("the broker has encoded an invalid response", e);
-        }
     }
 }

@@ -1,9 +1,15 @@
 package io.argosy.wire.protocol;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
+import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.ReceiveMessageRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.List;
@@ -61,6 +67,20 @@ public final class RangeDelivery {
         crc.update(bytes.slice(0, crcPosition));
         bytes.putInt(crcPosition, (int) crc.getValue());
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+    }
+
+    /** Returns how many messages an encoded response delivers, with or without ranges. Reads only the first field. */
+    public static int messageCount(ByteString response) {
+        CodedInputStream in = response.newCodedInput();
+        try {
+            return switch (WireFormat.getTagFieldNumber(in.readTag())) {
+                case RangeReceiveResponse.MESSAGE_FIELD_NUMBER -> 1;
+                case RangeReceiveResponse.MESSAGE_COUNT_FIELD_NUMBER -> in.readUInt32();
+                default -> 0;
+            };
+        } catch (IOException e) {
+            throw new UncheckedIOException("the broker has encoded an invalid response", e);
+        }
     }
 
     private static UnknownFieldSet field(int value) {
