@@ -8,11 +8,13 @@ import io.argosy.proto.v2.Code;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.RangeDelivery;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,6 +40,9 @@ final class AckSender {
     /** The broker commits one request while it collects the next. */
     private static final int REQUESTS_IN_FLIGHT_MAX = 2;
 
+    /** Each negative acknowledgement is a request, and a listener can fail much faster than the broker responds. */
+    static final int NACKS_IN_FLIGHT_MAX = 256;
+
     private static final int RANGES_PER_REQUEST_MAX = 512;
     private static final long RETRY_BACKOFF_MILLIS_MIN = 250;
     private static final long RETRY_BACKOFF_MILLIS_MAX = 8_000;
@@ -46,6 +51,8 @@ final class AckSender {
         /** The indexes of the messages to acknowledge. */
         final Map<LeasedRange, BitSet> pending = new LinkedHashMap<>();
 
+        final Queue<Runnable> waitingNacks = new ArrayDeque<>();
+        int nacksInFlight;
         int requestsInFlight;
         boolean lingering;
         boolean due;
@@ -108,10 +115,29 @@ final class AckSender {
     void nack(Slice lease, Duration delay, String reason) {
         incrementOutstanding();
         flush(); // If the broker saw only the failures, the consumer group would back off.
-        callWithRetry(() -> rpcs.changeInvisibleDuration(lease.handle(), delay, reason), () -> {
+        AckQueue queue = ackQueues.computeIfAbsent(lease.range().location(), location -> new AckQueue());
+        Runnable nack = () -> callWithRetry(() -> rpcs.changeInvisibleDuration(lease.handle(), delay, reason), () -> {
             leases.release(lease);
-            decrementOutstanding(1);
+            onNackCompleted(queue);
         });
+        synchronized (this) {
+            if (queue.nacksInFlight == NACKS_IN_FLIGHT_MAX) {
+                queue.waitingNacks.add(nack);
+                return;
+            }
+            queue.nacksInFlight++;
+        }
+        nack.run();
+    }
+
+    private synchronized void onNackCompleted(AckQueue queue) {
+        decrementOutstanding(1);
+        Runnable next = queue.waitingNacks.poll();
+        if (next == null) {
+            queue.nacksInFlight--;
+        } else {
+            link.trySchedule(0, next); // Fails only after the client has closed, and the broker then redelivers.
+        }
     }
 
     private synchronized void incrementOutstanding() {

@@ -50,6 +50,7 @@ final class LeasedRange {
     private final long firstOffset;
     private final BitSet released = new BitSet(0);
     private int count;
+    private int metadataBytes;
 
     LeasedRange(MessageHandle firstHandle, long firstOffset, int attempt, boolean ackPromptly) {
         this.firstHandle = firstHandle;
@@ -62,6 +63,16 @@ final class LeasedRange {
     void add(ReceivedMessage message) {
         message.lease(this);
         count++;
+    }
+
+    void addMetadataBytes(int bytes) {
+        metadataBytes += bytes;
+    }
+
+    /** Returns the size of the message's body plus its share of the range's properties and other metadata. */
+    static long cacheBytes(ReceivedMessage message) {
+        LeasedRange range = message.lease();
+        return (long) message.bodySizeBytes() + range.metadataBytes / range.count;
     }
 
     long endOffset() {

@@ -25,6 +25,8 @@ final class PrefetchLimiter {
      */
     private static final long RATE_WINDOW_NANOS = Duration.ofSeconds(1).toNanos();
 
+    private static final int PRIORITY_PREFETCH_DIVISOR = 10;
+
     /**
      * The push consumer's options that limit prefetching.
      *
@@ -49,6 +51,7 @@ final class PrefetchLimiter {
     private long rateWindowStartNanos;
     private int processedInWindow;
     private int processedInLastWindow;
+    private volatile boolean hasPriorities;
 
     PrefetchLimiter(Limits limits, LongSupplier nanoClock) {
         this.limits = limits;
@@ -83,6 +86,11 @@ final class PrefetchLimiter {
             cachedBytes += bytes;
         }
         grantToWaiters();
+    }
+
+    /** Prefetches only 100 ms of work from now on, because an urgent message waits behind all prefetched ones. */
+    void onPriorityReceived() {
+        hasPriorities = true;
     }
 
     /** Records that the listener has finished a message. */
@@ -138,16 +146,18 @@ final class PrefetchLimiter {
      * wait.
      */
     private int availableCapacity() {
-        int belowTarget = limits.concurrency + Math.max(processedInWindow, processedInLastWindow) - cachedMessages;
+        int processed = Math.max(processedInWindow, processedInLastWindow);
+        int target = limits.concurrency + (hasPriorities ? processed / PRIORITY_PREFETCH_DIVISOR : processed);
+        int belowTarget = target - cachedMessages;
         if (belowTarget <= 0 || isWaitingForMemory()) {
             return 0;
         }
         int share = (belowTarget + limits.concurrentReceivesPerTopic - 1) / limits.concurrentReceivesPerTopic;
         int available = Math.min(share, limits.messagesMax - cachedMessages - reservedMessages);
-        // While many messages wait for the listener, a request for only a few more would waste a round trip.
-        return available < Math.min(waiters.element().requestedMessages, (cachedMessages - limits.concurrency) / 8)
-                ? 0
-                : available;
+        // While many messages wait for the listener, a request for only a few more would waste a round trip. The
+        // waiting requests share this minimum, because each of them is granted the available number.
+        int minimum = (cachedMessages - limits.concurrency) / Math.max(8, 4 * waiters.size());
+        return available < Math.min(waiters.element().requestedMessages, minimum) ? 0 : available;
     }
 
     private void grantToWaiters() {

@@ -248,11 +248,13 @@ public final class PushConsumer implements AutoCloseable {
         @Override
         public void onResponse(ReceiveResult result) {
             List<ReceivedMessage> messages = result.messages();
-            long bytes =
-                    messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum();
+            long bytes = messages.stream().mapToLong(LeasedRange::cacheBytes).sum();
             topicMissing = false;
             if (!messages.isEmpty()) {
                 attemptId = UUID.randomUUID().toString();
+                if (messages.get(0).priority().isPresent()) {
+                    prefetch.onPriorityReceived();
+                }
             }
             long nowNanos = link.nanoTime();
             result.ranges().forEach(range -> leases.startRenewing(range, nowNanos));
@@ -378,7 +380,7 @@ public final class PushConsumer implements AutoCloseable {
                 ackSender.nack(Slice.of(message), retryDelays.delayAfter(message.deliveryAttempt()), failure.get());
             }
         } finally {
-            prefetch.onMessageProcessed(message.bodySizeBytes());
+            prefetch.onMessageProcessed(LeasedRange.cacheBytes(message));
         }
     }
 
@@ -426,7 +428,7 @@ public final class PushConsumer implements AutoCloseable {
      * may count an expired lease as a delivery attempt.
      */
     private void discardUnconsumedMessage(ReceivedMessage message) {
-        prefetch.onMessageDropped(message.bodySizeBytes());
+        prefetch.onMessageDropped(LeasedRange.cacheBytes(message));
     }
 
     /**
@@ -595,12 +597,13 @@ public final class PushConsumer implements AutoCloseable {
         }
 
         /**
-         * Sets the maximum number of prefetched messages and their maximum total body size, including the messages in
+         * Sets the maximum number of prefetched messages and their maximum total size, including the messages in
          * the listener. The defaults are 16,384 messages and 64 MiB. Each response may exceed the size limit by one
          * message, or by up to 8 MiB with an older broker.
          *
          * <p>Only a fast listener reaches these limits. The consumer requests more messages only while it holds fewer
          * than its {@link #concurrency} plus the number of messages that the listener finished in the last second.
+         * Once it has received messages with a priority, it prefetches a tenth of that number.
          */
         public Builder cache(int messagesMax, long bytesMax) {
             cacheMessagesMax = ArgumentChecks.requireInRange(messagesMax, 1, 1 << 20, "cacheMessagesMax");

@@ -8,6 +8,7 @@ import io.argosy.proto.v1.LeasedRun;
 import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v1.RangeStart;
 import io.argosy.wire.grpc.ByteStringArrayView;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -49,6 +50,7 @@ record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, b
     private void add(LeasedRun run, QueueRef queue) throws CorruptRangeException {
         long offset = lastRange().endOffset();
         long millis = run.getTimestampMillis();
+        int first = messages.size();
         if (run.hasMessage()) {
             add(new LazyPulledMessage(queue, offset, millis, ByteStringArrayView.of(run.getMessage())));
         } else {
@@ -56,6 +58,15 @@ record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, b
                     new FetchedMessageRange(offset, 0, run.getCount(), millis, ByteStringArrayView.of(run.getBatch()));
             FetchedRangeDecoder.of(batch, queue).next(run.getCount()).forEach(this::add);
         }
+        int metadataBytes = run.getMessage().size() + run.getBatch().size();
+        try {
+            for (int i = first; i < messages.size(); i++) {
+                metadataBytes -= messages.get(i).bodySizeBytes();
+            }
+        } catch (UncheckedIOException malformed) {
+            throw new CorruptRangeException(String.valueOf(malformed.getMessage()));
+        }
+        lastRange().addMetadataBytes(Math.max(0, metadataBytes)); // Negative if compression has saved more.
     }
 
     private void add(ReceivedMessage message) {

@@ -51,6 +51,22 @@ final class PrefetchLimiterTest {
     }
 
     @Test
+    void manyTopicsDoNotMultiplyThePrefetchTarget() {
+        PrefetchLimiter limiter = limiter(16_384, 1);
+        List<Integer> granted = new ArrayList<>();
+        limiter.onReceived(0, 0, 200, 0);
+        for (int i = 0; i < 100; i++) {
+            limiter.reserve(80, 1, granted::add);
+        }
+
+        for (int i = 0; i < 110; i++) {
+            limiter.onMessageProcessed(0);
+        }
+
+        assertThat(granted.stream().mapToInt(Integer::intValue).sum()).isBetween(100, 300);
+    }
+
+    @Test
     void prefetchTargetFollowsTheRecentConsumeRate() {
         PrefetchLimiter limiter = limiter(1_000, 2);
         reserve(limiter, "start", 128);

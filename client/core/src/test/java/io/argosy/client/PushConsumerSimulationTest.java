@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,6 +71,17 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         PushConsumer fast = consumer(Duration.ofMillis(1), firstConsumerOffsets).build();
 
         assertWithin(Duration.ofSeconds(3), () -> fast.cachedMessages() > 500);
+    }
+
+    @Test
+    void consumerOfPrioritiesPrefetchesATenthOfASecond() {
+        group.deliveredProperties = SystemProperties.newBuilder().setPriority(0).build();
+        publish(1_000);
+        PushConsumer busy = consumer(Duration.ofMillis(5), firstConsumerOffsets).build();
+
+        time.advance(Duration.ofSeconds(3));
+
+        assertThat(busy.cachedMessages()).isBetween(5, 30);
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageResponse;
+import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.wire.protocol.RangeDelivery;
@@ -74,6 +75,27 @@ final class RangeAcknowledgementTest extends SimulationFixture {
                         .map(entries ->
                                 entries.stream().mapToInt(RangeDelivery::count).sum()))
                 .containsExactly(RangeDelivery.ACK_MESSAGES_MAX, 20_000 - RangeDelivery.ACK_MESSAGES_MAX);
+    }
+
+    @Test
+    void burstOfFailuresIsSentInLimitedGroups() {
+        List<String> nacked = new ArrayList<>();
+        Code[] code = {Code.FORBIDDEN};
+        group.hosts().get(0).registerUnaryMethod(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), request -> {
+            nacked.add(request.getReceiptHandle());
+            return ChangeInvisibleDurationResponse.newBuilder()
+                    .setStatus(Statuses.of(code[0]))
+                    .build();
+        });
+        var range = new LeasedRange(new MessageHandle(new TopicLocation("t", "g1"), "", HANDLE), 0, 1, false);
+
+        new LeasedRange.Slice(range, 0, 300).singles().forEach(slice -> sender.nack(slice, Duration.ZERO, ""));
+
+        time.advance(Duration.ofMillis(200));
+        assertThat(nacked.stream().distinct()).hasSize(AckSender.NACKS_IN_FLIGHT_MAX);
+        code[0] = Code.OK;
+        time.await(sender.allAcksCompleted());
+        assertThat(nacked.stream().distinct()).hasSize(300);
     }
 
     private void serve(Code code, boolean older) {

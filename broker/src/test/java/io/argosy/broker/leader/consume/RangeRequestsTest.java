@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.protocol.RangeDelivery;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -29,8 +29,10 @@ final class RangeRequestsTest {
     void oversizedRequestAcknowledgesNothing() {
         String first = deliver(3).handle(0);
 
-        assertThat(ack(range(first, 1), range(first, RangeDelivery.ACK_MESSAGES_MAX))).isEqualTo(Code.BAD_REQUEST);
-        assertThat(ack(range(first, Integer.MAX_VALUE), range(first, Integer.MAX_VALUE))).isEqualTo(Code.BAD_REQUEST);
+        assertThat(ack(range(first, 1), range(first, RangeDelivery.ACK_MESSAGES_MAX)))
+                .isEqualTo(Code.BAD_REQUEST);
+        assertThat(ack(range(first, Integer.MAX_VALUE), range(first, Integer.MAX_VALUE)))
+                .isEqualTo(Code.BAD_REQUEST);
 
         assertThat(f.progress(0).leases()).containsOnlyKeys(0L, 1L, 2L);
     }
@@ -97,7 +99,8 @@ final class RangeRequestsTest {
     }
 
     private static AckMessageEntry range(String firstHandle, int count) {
-        return RangeDelivery.setCount(AckMessageEntry.newBuilder().setReceiptHandle(firstHandle), count).build();
+        return RangeDelivery.setCount(AckMessageEntry.newBuilder().setReceiptHandle(firstHandle), count)
+                .build();
     }
 
     private Code ack(AckMessageEntry... ranges) {
@@ -109,7 +112,9 @@ final class RangeRequestsTest {
         Sink sink = new Sink(ClientRpcMethod.ACK_MESSAGE, request.toByteString())
                 .call(GrpcCalls.ackMessage(f.consumeService), f.client("c"), request, f.loop);
         f.advanceTime(100);
-        assertThat(sink.ackResponse().getEntriesList()).as("entries, which indicate an older leader").isEmpty();
+        assertThat(sink.ackResponse().getEntriesList())
+                .as("entries, which indicate an older leader")
+                .isEmpty();
         return sink.ackResponse().getStatus().getCode();
     }
 }

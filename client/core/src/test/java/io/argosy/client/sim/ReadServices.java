@@ -215,6 +215,7 @@ final class ReadServices {
                             responses.send(ReceiveMessageResponse.newBuilder()
                                     .setMessage(message.toBuilder()
                                             .setSystemProperties(message.getSystemProperties().toBuilder()
+                                                    .mergeFrom(group.deliveredProperties)
                                                     .setReceiptHandle(delivery.receiptHandle())))
                                     .build());
                         }

@@ -12,6 +12,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.HeartbeatResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationResponse;
+import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
@@ -41,6 +42,10 @@ public final class SimulatedGroup {
     int largestRequestBytes;
     boolean topicsDeleted;
     int receiveResponsesToDrop;
+
+    /** Added to each message of a receive response. */
+    public SystemProperties deliveredProperties = SystemProperties.getDefaultInstance();
+
     int leaseRenewalsToDrop;
     int leaseRenewalRequestCount;
     private int leaderId;
