@@ -276,7 +276,6 @@ public final class PushConsumer implements AutoCloseable {
 
         @Override
         public void onFailure(CallFailure failure) {
-            prefetch.onReceived(reservedCacheSlots, reservedBytes, 0, 0);
             if (closed || link.isClosed()) {
                 return;
             }
@@ -285,6 +284,7 @@ public final class PushConsumer implements AutoCloseable {
             TopicRoute route = routes.get(topic);
             if (route != null && !route.brokerGroups().contains(brokerGroup)) {
                 receiveLoops.remove(new ReceiveLoopKey(topic, brokerGroup, loopIndex));
+                prefetch.onReceived(reservedCacheSlots, reservedBytes, 0, 0);
                 return;
             }
             log.debug("receive failed topic={} reason={}", topic, failure.getMessage());
@@ -298,6 +298,12 @@ public final class PushConsumer implements AutoCloseable {
             } else if (!soon) {
                 log.warn("cannot receive topic={}: {}", topic, failure.getMessage());
             }
+            if (soon && !prefetch.hasWaiters()) {
+                // Keep the size of the request, so that the broker can resend all messages of a lost response.
+                link.trySchedule(SHORT_RETRY_MILLIS, () -> receive(reservedCacheSlots));
+                return;
+            }
+            prefetch.onReceived(reservedCacheSlots, reservedBytes, 0, 0);
             link.trySchedule(soon ? SHORT_RETRY_MILLIS : LONG_RETRY_MILLIS, this::requestNext);
         }
     }

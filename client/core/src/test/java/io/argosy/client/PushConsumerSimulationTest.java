@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +84,25 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         time.advance(Duration.ofSeconds(3));
 
         assertThat(busy.cachedMessages()).isBetween(5, 30);
+    }
+
+    @Test
+    void retryAfterAnOutageHasRoomForTheWholeLostResponse() {
+        publish(1_000);
+        consumer(FAST_PROCESSING_TIME, firstConsumerOffsets).receivesPerGroup(1).build();
+        assertWithin(Duration.ofSeconds(3), () -> firstConsumerOffsets.size() > 100);
+        List<Integer> sizes = new ArrayList<>();
+        group.hosts()
+                .forEach(host ->
+                        host.registerMethod(MessagingServiceGrpc.getReceiveMessageMethod(), responses -> request -> {
+                            sizes.add(request.getBatchSize());
+                            responses.close(Status.UNAVAILABLE);
+                        }));
+
+        time.advance(Duration.ofSeconds(4));
+
+        assertThat(sizes.get(0)).isGreaterThan(1);
+        assertThat(sizes).hasSizeGreaterThan(10).containsOnly(sizes.get(0));
     }
 
     @Test
