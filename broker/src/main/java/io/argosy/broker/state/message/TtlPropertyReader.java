@@ -23,6 +23,9 @@ public final class TtlPropertyReader {
      * @param position the start of a serialized message, or of its user properties in a compact batch
      */
     public static long ttlMillisOf(ByteBuffer bytes, int position, int length) {
+        if (length < KEY.remaining()) {
+            return 0;
+        }
         long millis = 0;
         ProtobufFieldCursor message = new ProtobufFieldCursor(bytes, position, position + length);
         while (message.nextIfWellFormed()) {

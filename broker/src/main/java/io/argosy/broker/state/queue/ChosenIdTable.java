@@ -30,6 +30,7 @@ import java.util.Optional;
  * 0x82, topic id or -1 for all (4)       number of hashes in the rows 0x81 (4)
  * </pre>
  */
+@SuppressWarnings("ByteBufferBackingArray") // Safe, because every key wraps a whole array.
 final class ChosenIdTable {
 
     /** The capacity for all topics, of which one topic can use half. Changing it needs a new feature level. */
