@@ -9,6 +9,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.ExpiredCounts;
 import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
@@ -56,7 +57,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_15("level-15/fsync", FlushMode.FSYNC),
         LEVEL_16("level-16/fsync", FlushMode.FSYNC),
         LEVEL_16_WITH_BACKUP("level-16/with-backup", FlushMode.FSYNC, "2026-12-28T05:00:00Z"),
-        LEVEL_17("level-17/fsync", FlushMode.FSYNC, "2026-12-28T09:00:00Z");
+        LEVEL_17("level-17/fsync", FlushMode.FSYNC, "2026-12-28T09:00:00Z"),
+        LEVEL_18("level-18/fsync", FlushMode.FSYNC, "2026-12-29T06:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -284,6 +286,24 @@ final class GoldenDataDirectoriesTest {
             var stored = replica.replicated().settings().current().orElseThrow();
             assertThat(ClusterSettings.parseFrom(stored.content()).getUsersList())
                     .anyMatch(user -> user.getQueues() == 70);
+        }
+    }
+
+    @Test
+    void featureLevel18DataKeepsPrioritiesDeadlinesAndExpiredCounts() throws Exception {
+        unzipGoldenVersion(GoldenVersion.LEVEL_18);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            ReplicatedState state = replica.replicated();
+            TopicView topic = state.topics().topic(GoldenLevel18Features.TOPIC).orElseThrow();
+            var range = state.queues().rangeAt(topic.topicId(), 1, 0).orElseThrow();
+
+            assertThat(topic.isPriority()).isTrue();
+            assertThat(state.queues().maxOffset(topic.topicId(), 1)).isEqualTo(4);
+            assertThat(range.deadlineMillis(0)).isEqualTo(range.timestampMillis() + 1);
+            assertThat(range.deadlineMillis(1))
+                    .isEqualTo(range.timestampMillis() + GoldenLevel18Features.DEFAULT_TTL.toMillis());
+            assertThat(state.consumerGroups().expiredCounts("keepers")).containsValue(new ExpiredCounts(1, 0));
+            assertThat(state.consumerGroups().expiredCounts("discarders")).containsValue(new ExpiredCounts(0, 1));
         }
     }
 

@@ -137,11 +137,8 @@ final class GoldenFeatures {
                 .build()) {
             collectors.ack(receive(collectors, 1).get(0));
         }
-        await().until(() -> admin().describeGroup(DescribeGroupRequest.newBuilder()
-                                .setName("collectors")
-                                .build())
-                        .getAbsentFiltersCount()
-                > 0);
+        var request = DescribeGroupRequest.newBuilder().setName("collectors").build();
+        await().until(() -> admin().describeGroup(request), group -> group.getAbsentFiltersCount() > 0);
     }
 
     /** Makes each replica write a search index file. */

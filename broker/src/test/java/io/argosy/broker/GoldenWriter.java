@@ -153,6 +153,7 @@ final class GoldenWriter {
             new GoldenLevel13Features(writer, cluster).writeSampleData();
             new GoldenLevel14Features(writer, cluster).writeSampleData();
             new GoldenLevel17Features(writer, cluster).writeSampleData();
+            new GoldenLevel18Features(writer, cluster).writeSampleData();
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
