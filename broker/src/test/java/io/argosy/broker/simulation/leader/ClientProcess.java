@@ -9,7 +9,9 @@ import io.argosy.broker.simulation.leader.Connection.ResponseListener;
 import io.argosy.broker.simulation.leader.Connection.Transit;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -198,9 +200,10 @@ abstract class ClientProcess {
         }
         to.get().call(method, request, timeoutNanos, new ResponseListener() {
             private List<T> parseAll(List<ByteString> responses) {
-                return responses.stream()
-                        .map(response -> parse(parser, response))
-                        .toList();
+                boolean hasRanges =
+                        request instanceof ReceiveMessageRequest receive && RangeDelivery.bytesMax(receive) > 0;
+                return (hasRanges ? RangeResponses.expand(responses) : responses)
+                        .stream().map(response -> parse(parser, response)).toList();
             }
 
             @Override
@@ -234,7 +237,7 @@ abstract class ClientProcess {
 
             @Override
             public void onLateResponse(List<ByteString> responses) {
-                responses.forEach(response -> onResponseArrived(parse(parser, response)));
+                parseAll(responses).forEach(ClientProcess.this::onResponseArrived);
             }
 
             @Override

@@ -52,6 +52,27 @@ class PlantedBugDetectionTest {
                         "new Commit(lastNumber.incrementAndGet(),",
                         1_344_002),
                 new Fault(
+                        Rule.NO_REDELIVERY,
+                        "the handle of a range names its last message",
+                        "protocol/rocketmq/RangeResponseEncoder.java",
+                        ".apply(stored.offset())",
+                        ".apply(stored.offset() + range.messages().size() - 1)",
+                        4),
+                new Fault(
+                        Rule.NO_REDELIVERY,
+                        "the acknowledgement of a range omits its last message",
+                        "protocol/rocketmq/LeaseHandlers.java",
+                        "Math.max(1, RangeDelivery.count(entry))",
+                        "Math.max(1, RangeDelivery.count(entry) - 1)",
+                        4),
+                new Fault(
+                        Rule.AT_LEAST_ONCE,
+                        "splitting a leased range loses its first messages",
+                        "leader/leases/UnackedRange.java",
+                        "new UnackedRange(queue, offset, end, lease)",
+                        "new UnackedRange(queue, end - 1, end, lease)",
+                        4),
+                new Fault(
                         Rule.BACKUP_PREFIX,
                         "entries of earlier leaders are archived with the term of the writer",
                         "leader/backup/ChunkReader.java",

@@ -10,6 +10,7 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.server.session.ClientKind;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +31,16 @@ final class PushConsumer extends ReadingClient {
     private static final int FIFO_ASSIGNMENT_COUNT = 3;
     private static final long PROCESSING_MILLIS_MAX = 1_000;
     private static final int SLOW_MESSAGES_MAX = 3;
+    /** Of Argosy clients: an older one, one whose responses are truncated, and ordinary ones. */
+    private static final List<Integer> RANGE_BYTES_LIMITS = List.of(0, 200, 1 << 20, 1 << 20, 1 << 20);
 
     private final String language;
     private final long processingMillis;
     private final boolean renewsLeases;
     private final Map<String, LeaseRenewer> renewers = new HashMap<>();
+    /** The size limit of a response with ranges; 0 for a client that does not request ranges. */
+    private final int rangeBytesMax;
+
     private boolean consumesInOrder;
     private long receiveAttemptCount;
     private int processedCount;
@@ -53,6 +59,12 @@ final class PushConsumer extends ReadingClient {
         this.renewsLeases = language.equals(ARGOSY_LANGUAGE);
         this.language = renewsLeases ? "JAVA" : language;
         this.processingMillis = processingMillis;
+        this.rangeBytesMax = renewsLeases ? RANGE_BYTES_LIMITS.get(random.nextInt(RANGE_BYTES_LIMITS.size())) : 0;
+    }
+
+    @Override
+    boolean usesRanges() {
+        return rangeBytesMax > 0;
     }
 
     @Override
@@ -67,7 +79,8 @@ final class PushConsumer extends ReadingClient {
 
     @Override
     String describeBehavior() {
-        return "push, " + (renewsLeases ? ARGOSY_LANGUAGE : language) + ", works for " + processingMillis
+        return "push, " + (renewsLeases ? ARGOSY_LANGUAGE : language)
+                + (usesRanges() ? ", ranges of " + rangeBytesMax + " bytes" : "") + ", works for " + processingMillis
                 + " ms at first";
     }
 
@@ -120,6 +133,9 @@ final class PushConsumer extends ReadingClient {
                 .setBatchSize(BATCH_SIZE)
                 .setAutoRenew(true)
                 .setAttemptId(attempt);
+        if (usesRanges()) {
+            RangeDelivery.request(request, rangeBytesMax);
+        }
         long polledMillis = simulation.time().millis();
         receive(
                 renewsLeases ? LeaseRenewalTerms.setRenewalFlag(request) : request,

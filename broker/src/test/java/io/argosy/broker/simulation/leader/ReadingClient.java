@@ -1,14 +1,11 @@
 package io.argosy.broker.simulation.leader;
 
-import static io.argosy.broker.TestProtos.ackEntry;
 import static io.argosy.broker.TestProtos.resource;
 
 import com.google.protobuf.MessageLite;
 import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v1.SettledMessage;
-import io.argosy.proto.v2.AckMessageRequest;
-import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
@@ -57,6 +54,8 @@ abstract class ReadingClient extends ClientProcess {
 
     private int atomicOutputCount;
 
+    private final Map<String, AckSender> ackSenders = new TreeMap<>();
+
     ReadingClient(
             BrokerSimulation simulation,
             String name,
@@ -74,6 +73,11 @@ abstract class ReadingClient extends ClientProcess {
 
     /** Returns the documented maximum time until the messages of a lost response are redelivered. */
     abstract long leaseMillisMax(String topic);
+
+    /** Returns whether the consumer receives and acknowledges ranges of offsets. */
+    boolean usesRanges() {
+        return false;
+    }
 
     ReadingClient withAtomicSends(boolean atomically) {
         sendsAtomically = atomically;
@@ -234,8 +238,8 @@ abstract class ReadingClient extends ClientProcess {
 
     /** Again every second until there is an answer that counts, then the action. */
     void acknowledge(String topic, Message message, Runnable then) {
-        simulation.checker().onAckSent(name, idOf(message), receiptHandleOf(message));
         if (sendsAtomically) {
+            simulation.checker().onAckSent(name, idOf(message), receiptHandleOf(message));
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
                     .addMessages(AtomicOutputs.outputMessage(name + "-out" + ++atomicOutputCount, group, idOf(message)))
                     .addSettled(SettledMessage.newBuilder()
@@ -245,7 +249,9 @@ abstract class ReadingClient extends ClientProcess {
                     .build();
             tryToSendAtomically(request, message, then);
         } else {
-            tryToAcknowledge(topic, message, then);
+            ackSenders
+                    .computeIfAbsent(topic, first -> new AckSender(this, topic))
+                    .add(message, then);
         }
     }
 
@@ -269,28 +275,6 @@ abstract class ReadingClient extends ClientProcess {
                     }
                 },
                 again);
-    }
-
-    private void tryToAcknowledge(String topic, Message message, Runnable then) {
-        call(
-                "AckMessage",
-                AckMessageRequest.newBuilder()
-                        .setGroup(resource(group))
-                        .setTopic(resource(topic))
-                        .addEntries(ackEntry(idOf(message), receiptHandleOf(message)))
-                        .build(),
-                AckMessageResponse.parser(),
-                RPC_TIMEOUT_NANOS,
-                responses -> {
-                    Code code = responses.get(0).getStatus().getCode();
-                    if (code == Code.OK || code == Code.INVALID_RECEIPT_HANDLE) {
-                        simulation.checker().onAcked(name, idOf(message), receiptHandleOf(message), code == Code.OK);
-                        then.run();
-                    } else {
-                        schedule(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then));
-                    }
-                },
-                () -> schedule(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then)));
     }
 
     /** Asks for a redelivery after the given time, and runs the action once the broker has decided. */
