@@ -24,7 +24,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static final long RESPONSE_DELAY_MILLIS_MAX = 4_500;
 
     /** The same in a healthy cluster. */
-    private static final long HEALTHY_RESPONSE_DELAY_MILLIS_MAX = 50;
+    static final long HEALTHY_RESPONSE_DELAY_MILLIS_MAX = 50;
 
     /** A leader may apply a message later than other replicas, and start to read the queue in between. */
     private static final long APPLY_LAG_MILLIS = 1_000;
@@ -238,6 +238,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     private final SendChecker sends;
+    private final ExpiryChecker expiry;
     private final Set<String> fifoTopics = new HashSet<>();
     private final Map<String, Group> groups = new LinkedHashMap<>();
     private final Map<String, Reader> readers = new LinkedHashMap<>();
@@ -263,7 +264,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private final OrderViolations orderViolations = new OrderViolations();
     private final BackoffChecker backoffChecker = new BackoffChecker();
 
-    DeliveryChecker(SendChecker sends) {
+    DeliveryChecker(SendChecker sends, ExpiryChecker expiry) {
+        this.expiry = expiry;
         this.sends = sends;
     }
 
@@ -580,7 +582,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                     && before.position.orElseThrow().offset() < position.offset()
                     && !ahead.contains(before.sent.id())
                     && hasOnlineSubscriber(group, before)
-                    && mustBeConsumedBeforeSuccessors(group, before)) {
+                    && isOutstanding(group, before)
+                    && (!expiry.mayHaveExpired(before.sent) || isSurelyInFlight(now, reader.group, before.sent.id()))) {
                 orderViolations.addSuspectedReordering(
                         now,
                         () -> isDeleted(group, before),
@@ -608,7 +611,24 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         return position.offset() < onTrimmed(position.queueName()) || group.deliveryState(send.sent.id()).expired;
     }
 
+    /** Reports that a message was overtaken, unless it turns out that retention had just deleted it. */
+    void reportUnlessDeleted(long now, String reader, SendRecord overtaken, RuleViolation violation) {
+        orderViolations.addSuspectedReordering(now, () -> isDeleted(group(groupOf(reader)), overtaken), violation);
+    }
+
+    /** Returns whether a consumer works on the message, and the broker must know that. */
+    boolean isSurelyInFlight(long now, String group, String id) {
+        return group(group).deliveryState(id).leases.stream()
+                        .anyMatch(hold -> hold.isKnownToBroker(now) && !hold.outcomeReported)
+                && !group(group).seekingTopics.contains(topicOf(id));
+    }
+
     private boolean mustBeConsumedBeforeSuccessors(Group group, SendRecord send) {
+        return isOutstanding(group, send) && !expiry.mayHaveExpired(send.sent);
+    }
+
+    /** Returns whether the consumer group has yet to consume the message, or to let it expire. */
+    private boolean isOutstanding(Group group, SendRecord send) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
         return delivery.done == Done.NO
                 && !delivery.deadLettered
@@ -1030,6 +1050,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         String topic = send.sent.topic();
         return delivery.done == Done.NO
                 && !delivery.deadLettered
+                && !expiry.mayHaveExpired(send.sent)
                 && !group.startsAtLatest
                 && !group.seekStartMillis.containsKey(topic)
                 && readers.values().stream()
@@ -1109,7 +1130,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             Group group = named.getValue();
             for (SendRecord send : sends.allRecords()) {
                 if (send.position.isPresent()
-                        && mustBeConsumedBeforeSuccessors(group, send)
+                        && isOutstanding(group, send)
+                        && !(expiry.discardsExpired(named.getKey()) && expiry.mayHaveExpired(send.sent))
                         && !isLeased(group, send, now)
                         && !isLostWithLongLease(group, send, now)
                         && !isBlockedByFifoOrder(group, send, now)) {
@@ -1147,7 +1169,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             if (other == send) {
                 return false;
             }
-            if (mustBeConsumedBeforeSuccessors(group, other) && isLeased(group, other, now)) {
+            if (isOutstanding(group, other) && isLeased(group, other, now)) {
                 return true;
             }
         }

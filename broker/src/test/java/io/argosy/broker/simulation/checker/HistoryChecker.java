@@ -17,7 +17,10 @@ public final class HistoryChecker {
     private record TraceLine(long millis, String text, Set<String> mentionedIds) {}
 
     private final SendChecker sends = new SendChecker();
-    private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends);
+    private final ExpiryChecker expiry = new ExpiryChecker(() -> this.now);
+    private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends, expiry);
+    private final ChosenIdChecker chosenIds = new ChosenIdChecker();
+    private Optional<PriorityChecker> priorities = Optional.empty();
     private final BackupChecker backup = new BackupChecker();
     private final ReserveChecker reserves = new ReserveChecker(deliveryChecker);
     private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker);
@@ -56,6 +59,12 @@ public final class HistoryChecker {
         addTraceLine("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
     }
 
+    /** The history must have one consumer group, which reads only this priority topic. */
+    public void setPriorityLevels(String topic, int levels) {
+        priorities = Optional.of(new PriorityChecker(sends, deliveryChecker, levels));
+        addTraceLine(topic + " has " + levels + " priority levels");
+    }
+
     public void enableBackoff(String group) {
         deliveryChecker.enableBackoff(group);
         addTraceLine("group " + group + " backs off if all messages fail");
@@ -76,11 +85,16 @@ public final class HistoryChecker {
 
     public void sends(SentMessage sent) {
         sends.onSent(sent);
+        if (!sent.isHalfMessage()) {
+            expiry.onDeliveryRequested(sent);
+        }
         addTraceLine(
                 sent.producer() + " sends " + sent.id() + " to " + sent.topic()
                         + (sent.messageGroup().isEmpty() ? "" : " in message group " + sent.messageGroup())
                         + (sent.tag().isEmpty() ? "" : " with tag " + sent.tag())
                         + (sent.dueMillis() == 0 ? "" : " for " + formatSeconds(sent.dueMillis()))
+                        + (sent.priority() < 0 ? "" : " with priority " + sent.priority())
+                        + (sent.ttlMillis() == 0 ? "" : " with a time to live of " + formatSeconds(sent.ttlMillis()))
                         + (sent.isHalfMessage() ? " in a transaction" : ""),
                 sent.id());
     }
@@ -120,6 +134,9 @@ public final class HistoryChecker {
     public void onTransactionEndRequested(String id, boolean commit) {
         addTraceLine("its producer " + (commit ? "commits " : "rolls back ") + id, id);
         sends.onTransactionEndRequested(id, commit);
+        if (commit) {
+            expiry.onDeliveryRequested(sends.recordOf(id).sent);
+        }
     }
 
     public void onTransactionEnded(String id, boolean commit, boolean granted) {
@@ -143,6 +160,16 @@ public final class HistoryChecker {
         return sends.recordOf(id).isTransactionOpen();
     }
 
+    public void onChosenIdStored(ChosenIdChecker.Send send, long offset) {
+        addTraceLine(send + " is stored at " + offset, send.id());
+        chosenIds.onStored(now, send, offset);
+    }
+
+    public void onChosenIdAcknowledged(ChosenIdChecker.Send send, long offset) {
+        addTraceLine(send + " is acknowledged at " + offset, send.id());
+        chosenIds.onAcknowledged(send, offset);
+    }
+
     // ---- consumers
 
     /** @param tags the subscribed tags by topic; an empty set matches all */
@@ -164,6 +191,20 @@ public final class HistoryChecker {
      */
     public void onResponseSent(String reader, Map<String, String> handles, long leaseMillis) {
         deliveryChecker.onResponseSent(now, reader, handles, leaseMillis);
+    }
+
+    /** A receive request reaches a replica that acts as the leader. */
+    public void onReceiveArrived(String reader) {
+        priorities.ifPresent(checker -> checker.onReceiveArrived(now, reader));
+    }
+
+    /** @param resent whether the request is a retry, which may get the messages of its lost response again */
+    public void onReceiveAnswered(String reader, long arrivalMillis, List<String> ids, boolean resent) {
+        long leasedMillis = deliveryChecker.isFaultFree(now)
+                ? now - DeliveryChecker.HEALTHY_RESPONSE_DELAY_MILLIS_MAX
+                : arrivalMillis;
+        ids.forEach(id -> expiry.onLeased(reader, sends.recordOf(id), leasedMillis));
+        priorities.ifPresent(checker -> checker.onReceiveAnswered(now, reader, arrivalMillis, ids, resent));
     }
 
     /** A replica sends a message, although another leader had replaced it when the request arrived. */
@@ -324,6 +365,13 @@ public final class HistoryChecker {
         deliveryChecker.onDeadLettered(now, group, id, expired);
     }
 
+    public void onDeadLetteredByTtl(String group, String id) {
+        addTraceLine(id + " is a dead letter of " + group + ", because its time to live has ended", id);
+        expiry.onDeadLettered(group, sends.recordOf(id).sent, deliveryChecker.isSurelyInFlight(now, group, id));
+        deletions.markPossiblyAcked(group, id);
+        deliveryChecker.onDeadLettered(now, group, id, true);
+    }
+
     // ---- operators
 
     /** The consumer group must read only one topic, and be its only reader. */
@@ -437,6 +485,10 @@ public final class HistoryChecker {
 
     public ReserveChecker reserves() {
         return reserves;
+    }
+
+    public ExpiryChecker expiry() {
+        return expiry;
     }
 
     public BackupChecker backup() {

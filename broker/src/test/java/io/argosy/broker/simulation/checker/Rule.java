@@ -93,6 +93,18 @@ public enum Rule {
             "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
             "A late acknowledgement from a push consumer is accepted unless the offsets were reset."),
     DEPOSED("concepts/guarantees.md#failover", "A leader that was deposed before a request arrived delivers nothing."),
+    PRIORITY(
+            "concepts/guarantees.md#ordering",
+            "A receive gets no message of a priority topic while one of a higher level waits."),
+    EXPIRED(
+            "concepts/guarantees.md#at-least-once-delivery",
+            "A push or simple consumer gets no message whose time to live has ended."),
+    NOT_EXPIRED(
+            "concepts/guarantees.md#at-least-once-delivery",
+            "A message expires neither before its time to live has ended nor while it is in flight."),
+    CHOSEN_ID(
+            "concepts/guarantees.md#duplicate-sends",
+            "A send is deduplicated exactly if a producer of the same name has stored its ID within the window."),
     BACKUP_PREFIX(
             "concepts/guarantees.md#backup",
             "A backup contains exactly the committed log entries, in order, apart from its gaps."),

@@ -33,6 +33,34 @@ class RulesTest {
                 checker.backup().onHandOver(1);
             }),
             Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().checkFenced(false)),
+            Map.entry(Rule.DEPOSED, checker -> checker.onSentByDeposedLeader("C1", "m1")),
+            Map.entry(Rule.PRIORITY, checker -> {
+                checker.setPriorityLevels("t", 2);
+                startConsumer(checker, "C1");
+                for (int level = 0; level < 2; level++) {
+                    checker.sends(new SentMessage("m" + level, "P", "t", "", "", 0, false, level, 0));
+                    checker.onEnqueued("m" + level, "t", level, 0);
+                }
+                checker.setCurrentTime(10_000).onReceiveAnswered("C1", 10_000, List.of("m0"), false);
+                checker.setCurrentTime(60_000).onDelivered("C1", 10_000, Map.of("m0", "h0"), 90_000);
+            }),
+            Map.entry(Rule.EXPIRED, checker -> {
+                checker.expiry().setDefaultTtl("t", 10_000);
+                sendAndStore(checker, "m1", "", 0);
+                checker.setCurrentTime(20_000).onReceiveAnswered("C1", 20_000, List.of("m1"), false);
+            }),
+            Map.entry(Rule.NOT_EXPIRED, checker -> {
+                checker.expiry().setDefaultTtl("t", 10_000);
+                startConsumer(checker, "C1");
+                sendAndStore(checker, "m1", "", 0);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.setCurrentTime(20_000).onDeadLetteredByTtl("g", "m1");
+            }),
+            Map.entry(Rule.CHOSEN_ID, checker -> {
+                checker.onChosenIdStored(new ChosenIdChecker.Send("N1", "order-1", 1_000), 0);
+                checker.setCurrentTime(100_000)
+                        .onChosenIdAcknowledged(new ChosenIdChecker.Send("N1", "order-1", 100_000), 0);
+            }),
             Map.entry(Rule.DURABLE, checker -> {
                 send(checker, "m1", "");
                 checker.onStored("m1", 0);

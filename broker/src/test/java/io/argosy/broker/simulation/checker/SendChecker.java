@@ -16,7 +16,7 @@ final class SendChecker {
     private static final long COMMIT_RETRY_WINDOW_MILLIS = 590_000;
 
     /** The tolerated clock skew: docs/operate/troubleshooting.md#a-clock-is-wrong. */
-    private static final long CLOCK_SKEW_MILLIS = 5_000;
+    static final long CLOCK_SKEW_MILLIS = 5_000;
 
     /** The position of a message, as reported by the first replica that applied it. */
     record Position(String topic, int queue, long offset, long enqueuedMillis) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.simulation.checker;
 
+import java.util.Map;
+
 /**
  * A message as its producer sends it.
  *
@@ -7,6 +9,8 @@ package io.argosy.broker.simulation.checker;
  * @param tag empty without one
  * @param dueMillis when it may be delivered; 0 for at once
  * @param isHalfMessage it is sent within a transaction
+ * @param priority -1 without one
+ * @param ttlMillis its own time to live; 0 without one
  */
 public record SentMessage(
         String id,
@@ -15,4 +19,22 @@ public record SentMessage(
         String messageGroup,
         String tag,
         long dueMillis,
-        boolean isHalfMessage) {}
+        boolean isHalfMessage,
+        int priority,
+        long ttlMillis) {
+
+    public SentMessage(
+            String id,
+            String producer,
+            String topic,
+            String messageGroup,
+            String tag,
+            long dueMillis,
+            boolean isHalfMessage) {
+        this(id, producer, topic, messageGroup, tag, dueMillis, isHalfMessage, -1, 0);
+    }
+
+    public Map<String, String> userProperties() {
+        return ttlMillis == 0 ? Map.of() : Map.of("ARGOSY_TTL_MS", Long.toString(ttlMillis));
+    }
+}

@@ -19,7 +19,6 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
@@ -43,6 +42,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -178,6 +178,9 @@ final class BrokerSimulation {
         int[] open = {0};
         for (GroupPlan plan : script.groups()) {
             checker().addGroup(plan.name(), plan.attemptsMax(), plan.startsAtLatest());
+            if (script.discardsExpired()) {
+                checker().expiry().addDiscardingGroup(plan.name());
+            }
             if (plan.backsOffWhenAllDeliveriesFail()) {
                 checker().enableBackoff(plan.name());
             }
@@ -195,6 +198,7 @@ final class BrokerSimulation {
                                                             : ConsumerGroupSettings.StartPosition.EARLIEST),
                                             Optional.empty())
                                     .ackTimeout(plan.ackTimeout())
+                                    .withDiscardExpired(script.discardsExpired() ? Optional.of(true) : Optional.empty())
                                     .withAllFailPolicy(
                                             plan.backsOffWhenAllDeliveriesFail()
                                                     ? Optional.of(ConsumerGroupSettings.AllFailPolicy.WAIT)
@@ -215,6 +219,10 @@ final class BrokerSimulation {
         }
         for (TopicPlan plan : topics) {
             checker().addTopic(plan.name(), plan.fifo());
+            plan.messagePolicy().ttl().ifPresent(ttl -> checker().expiry().setDefaultTtl(plan.name(), ttl.toMillis()));
+            if (plan.type() == TopicType.PRIORITY) {
+                checker().setPriorityLevels(plan.name(), plan.queueCount());
+            }
             if (plan.reserveBytes() > 0) {
                 checker()
                         .recordEvent(plan.name() + " has a reserve of " + plan.reserveBytes()
@@ -230,12 +238,12 @@ final class BrokerSimulation {
                                 plan.queueCount(),
                                 script.retention(),
                                 plan.rejectsWhenFull() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
-                                plan.fifo() ? TopicType.FIFO : TopicType.NORMAL,
+                                plan.type(),
                                 0,
                                 Optional.of(plan.reserveBytes())
                                         .filter(bytes -> bytes > 0)
                                         .map(TopicReserve::withoutLimits),
-                                MessagePolicy.NONE),
+                                plan.messagePolicy()),
                         index -> open[0]--);
             }
         }
@@ -498,6 +506,19 @@ final class BrokerSimulation {
     /** Kills all replicas at once. Each loses the state that it has not flushed. */
     void losePower(SplittableRandom random) {
         group.machines().forEach(machine -> kill(machine, random));
+    }
+
+    /** Takes a snapshot. Later, all replicas lose their state, and are restored from it and the entries after it. */
+    void restoreFromSnapshot(SplittableRandom random) {
+        leader().ifPresent(source -> {
+            Map<Machine, ReplicaLog.Snapshot> copies = new LinkedHashMap<>();
+            group.machines()
+                    .forEach(machine -> copies.put(machine, source.log().takeSnapshot("backup-" + machine.id())));
+            time.schedule(random.nextLong(10 * VirtualTime.SECOND), () -> {
+                losePower(random);
+                copies.forEach(Machine::restore);
+            });
+        });
     }
 
     /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */

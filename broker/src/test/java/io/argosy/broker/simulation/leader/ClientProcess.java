@@ -5,6 +5,7 @@ import static io.argosy.broker.TestProtos.parse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.argosy.broker.simulation.leader.Connection.Arrival;
 import io.argosy.broker.simulation.leader.Connection.ResponseListener;
 import io.argosy.broker.simulation.leader.Connection.Transit;
 import io.argosy.proto.v2.FilterExpression;
@@ -180,7 +181,7 @@ abstract class ClientProcess {
     void onResponseArrived(Object response) {}
 
     /** A leader has sent a response to the request. */
-    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, boolean leaderWasDeposed) {}
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, Arrival arrival) {}
 
     /** A response is dropped, and the connection stays open. */
     void onResponseDropped(List<?> responses) {}
@@ -207,8 +208,8 @@ abstract class ClientProcess {
             }
 
             @Override
-            public void onSent(List<ByteString> responses, boolean connectionIsOpen, boolean leaderWasDeposed) {
-                onResponseSent(request, parseAll(responses), connectionIsOpen, leaderWasDeposed);
+            public void onSent(List<ByteString> responses, boolean connectionIsOpen, Arrival arrival) {
+                onResponseSent(request, parseAll(responses), connectionIsOpen, arrival);
             }
 
             @Override

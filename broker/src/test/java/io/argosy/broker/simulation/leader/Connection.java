@@ -24,9 +24,12 @@ final class Connection {
     private static final long DEADLINE_MARGIN_NANOS = 500 * VirtualTime.MILLI;
     private static final long RETRY_DELAY_NANOS = 50 * VirtualTime.MILLI;
 
+    /** The arrival of a request at the replica that has responded to it. */
+    record Arrival(long millis, boolean leaderWasDeposed) {}
+
     interface ResponseListener {
         /** A leader has sent the response. It may never arrive. */
-        void onSent(List<ByteString> responses, boolean connectionIsOpen, boolean leaderWasDeposed);
+        void onSent(List<ByteString> responses, boolean connectionIsOpen, Arrival arrival);
 
         void onResponse(List<ByteString> responses);
 
@@ -206,6 +209,10 @@ final class Connection {
                 return;
             }
             sink.termAtArrival = simulation.group().term();
+            sink.arrivalMillis = simulation.time().millis();
+            if (call.method.equals("ReceiveMessage")) {
+                simulation.checker().onReceiveArrived(clientId);
+            }
             leader.handlerFor(call.method)
                     .handle(
                             new CallContext(
@@ -290,6 +297,8 @@ final class Connection {
         /** The term of the broker group when the request reached the leader. */
         private long termAtArrival;
 
+        private long arrivalMillis;
+
         Sink(Call call, int attempt, BrokerProcess leader) {
             this.call = call;
             this.attempt = attempt;
@@ -313,7 +322,8 @@ final class Connection {
 
         @Override
         public void complete() {
-            call.response.onSent(responses, open, leader.log().lastTermAsLeader() < termAtArrival);
+            call.response.onSent(
+                    responses, open, new Arrival(arrivalMillis, leader.log().lastTermAsLeader() < termAtArrival));
             long back = leader == broker ? 0 : simulation.group().networkDelayNanos();
             broker.runAfter(back, () -> {
                 boolean arrives = leader == broker

@@ -66,6 +66,13 @@ final class Machine implements InstantSource {
         store = store.crashAndReopen();
     }
 
+    /** Starts a stopped machine from the snapshot instead of its own state. */
+    void restore(ReplicaLog.Snapshot snapshot) {
+        store = new InMemoryStateStore(simulation.snapshotDisk());
+        start();
+        log().orElseThrow().installSnapshot(snapshot);
+    }
+
     void pause(long nanos) {
         pausedUntilNanos = Math.max(pausedUntilNanos, simulation.time().nanos() + nanos);
     }

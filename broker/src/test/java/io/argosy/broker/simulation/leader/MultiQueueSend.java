@@ -53,7 +53,7 @@ final class MultiQueueSend {
                     ByteBuffer.wrap(sent.id().getBytes(UTF_8)),
                     Optional.of(sent.tag()).filter(tag -> !tag.isEmpty()),
                     List.of(),
-                    Map.of());
+                    sent.userProperties());
             long producer = Long.parseLong(sent.id().substring(2, 18), 16);
             var header = new CompactBatchBuilder.HeaderFields(queues.applyAsInt(sent), producer, 1, 0, 0, 0);
             request.addBatches(ByteString.copyFrom(builder.seal(header).toByteBuffer()));

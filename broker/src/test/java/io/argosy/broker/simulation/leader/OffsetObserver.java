@@ -105,18 +105,25 @@ final class OffsetObserver {
                         entryBytes,
                         simulation.time().millis());
         if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
-            simulation
-                    .checker()
-                    .onDeadLettered(
-                            topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
-                            message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID"),
-                            message.getUserPropertiesOrThrow("DLQ_REASON").equals("expired"));
+            reportDeadLetter(topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()), message);
+        } else if (topic.equals(NamedProducer.TOPIC)) {
+            simulation.checker().onChosenIdStored(NamedProducer.sendOf(message), stored.offset());
         } else if (topic.equals(AtomicOutputs.TOPIC)) {
             AtomicOutputs.reportStored(message, simulation.checker());
         } else {
             simulation
                     .checker()
                     .onEnqueued(message.getSystemProperties().getMessageId(), topic, queueId, stored.offset());
+        }
+    }
+
+    private void reportDeadLetter(String group, Message message) {
+        String id = message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID");
+        String reason = message.getUserPropertiesOrThrow("DLQ_REASON");
+        if (reason.equals("ttl-expired")) {
+            simulation.checker().onDeadLetteredByTtl(group, id);
+        } else {
+            simulation.checker().onDeadLettered(group, id, reason.equals("expired"));
         }
     }
 

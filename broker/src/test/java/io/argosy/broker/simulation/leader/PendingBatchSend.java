@@ -17,7 +17,6 @@ import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.MessageIdFormatter;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -45,7 +44,7 @@ final class PendingBatchSend {
                     ByteBuffer.wrap(sent.id().getBytes(UTF_8)),
                     Optional.of(sent.tag()).filter(tag -> !tag.isEmpty()),
                     List.of(),
-                    Map.of());
+                    sent.userProperties());
             builder.setDueTime(dueMillis(simulation, sent));
         }
         long producer = Long.parseLong(messages.get(0).id().substring(2, 18), 16);

@@ -321,7 +321,11 @@ final class Producer extends ClientProcess {
         if (sent.isHalfMessage()) {
             system.setMessageType(MessageType.TRANSACTION);
         }
+        if (sent.priority() >= 0) {
+            system.setMessageType(MessageType.PRIORITY).setPriority(sent.priority());
+        }
         return Message.newBuilder()
+                .putAllUserProperties(sent.userProperties())
                 .setTopic(resource(sent.topic()))
                 .setSystemProperties(system)
                 .setBody(ByteString.copyFromUtf8(

@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.leader;
 import static io.argosy.broker.TestProtos.resource;
 
 import com.google.protobuf.MessageLite;
+import io.argosy.broker.simulation.leader.Connection.Arrival;
 import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v1.SettledMessage;
@@ -17,6 +18,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +55,9 @@ abstract class ReadingClient extends ClientProcess {
     private boolean sendsAtomically;
 
     private int atomicOutputCount;
+
+    /** The receive attempts to which a leader has sent messages. */
+    private final Set<String> servedAttemptIds = new HashSet<>();
 
     private final Map<String, AckSender> ackSenders = new TreeMap<>();
 
@@ -178,11 +183,17 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, boolean leaderWasDeposed) {
-        if (leaderWasDeposed) {
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, Arrival arrival) {
+        if (arrival.leaderWasDeposed()) {
             messages(responses).forEach(message -> simulation.checker().onSentByDeposedLeader(name, idOf(message)));
         }
         if (request instanceof ReceiveMessageRequest receive) {
+            List<String> leased =
+                    messages(responses).stream().map(ReadingClient::idOf).toList();
+            boolean resent = !leased.isEmpty()
+                    && !receive.getAttemptId().isEmpty()
+                    && !servedAttemptIds.add(receive.getAttemptId());
+            simulation.checker().onReceiveAnswered(name, arrival.millis(), leased, resent);
             long leaseMillis =
                     leaseMillisMax(receive.getMessageQueue().getTopic().getName());
             simulation

@@ -47,6 +47,8 @@ final class ReplicaLog implements RaftNode {
     /** @param unreplicated no other replica has it */
     record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean unreplicated) {}
 
+    record Snapshot(Path directory, long index) {}
+
     private record Read(long index, CompletableFuture<Long> response) {}
 
     private final GroupLog group;
@@ -184,14 +186,26 @@ final class ReplicaLog implements RaftNode {
         if (!simulation.script().hasFloodProducer() || commitIndex + 1 >= source.firstIndex) {
             return;
         }
-        Path directory = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
+        installSnapshot(source.takeSnapshot(machine().id() + "-" + source.appliedIndex));
+    }
+
+    Snapshot takeSnapshot(String name) {
+        Path directory = Path.of("/snapshots", name);
         try {
-            appliedIndex = source.stateMachine.snapshot(directory);
-            stateMachine.restore(directory);
+            return new Snapshot(directory, stateMachine.snapshot(directory));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        simulation.checker().recordEvent("replica " + machine().id() + " installs a snapshot");
+    }
+
+    void installSnapshot(Snapshot snapshot) {
+        try {
+            stateMachine.restore(snapshot.directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        appliedIndex = snapshot.index;
+        process.simulation().checker().recordEvent("replica " + machine().id() + " installs a snapshot");
         commitIndex = appliedIndex;
         firstIndex = stateMachine.firstNeededIndex();
         machine().firstIndex(firstIndex);

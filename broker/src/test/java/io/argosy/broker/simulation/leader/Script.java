@@ -1,6 +1,9 @@
 package io.argosy.broker.simulation.leader;
 
+import io.argosy.broker.simulation.checker.ChosenIdChecker;
 import io.argosy.broker.simulation.checker.SentMessage;
+import io.argosy.broker.state.command.MessagePolicy;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,13 +80,24 @@ record Script(
          * One topic fills the log five times, while consumers of quiet topics are stopped. Leaders fail while they save
          * messages, all replicas lose power, and replicas install snapshots.
          */
-        FLOOD(12);
+        FLOOD(12),
+        /** Consumers start late on the backlog of a priority topic. */
+        PRIORITY(20),
+        /** Messages have a time to live, and consumers start late. */
+        EXPIRY(12),
+        /** New processes of named producers send the same IDs again, within and after the deduplication window. */
+        CHOSEN_IDS(40);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int messagesPerPoisonMessage;
 
         Scenario(int messagesPerPoisonMessage) {
             this.messagesPerPoisonMessage = messagesPerPoisonMessage;
+        }
+
+        /** Returns whether each history has a leader kill, a trim and a restore. */
+        boolean hasRestore() {
+            return this == PRIORITY || this == EXPIRY || this == CHOSEN_IDS;
         }
 
         /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
@@ -96,6 +110,15 @@ record Script(
             }
             if (seed % 32 == 12) {
                 return FLOOD;
+            }
+            if (seed % 32 == 26) {
+                return PRIORITY;
+            }
+            if (seed % 32 == 29) {
+                return EXPIRY;
+            }
+            if (seed % 32 == 30) {
+                return CHOSEN_IDS;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -122,9 +145,41 @@ record Script(
 
     /** @param precreated before the first client comes; else its first message makes it */
     record TopicPlan(
-            String name, boolean fifo, int queueCount, boolean precreated, long reserveBytes, boolean rejectsWhenFull) {
+            String name,
+            TopicType type,
+            int queueCount,
+            boolean precreated,
+            long reserveBytes,
+            boolean rejectsWhenFull,
+            MessagePolicy messagePolicy) {
+
+        TopicPlan(String name, TopicType type, int queues, MessagePolicy messagePolicy) {
+            this(name, type, queues, true, 0, false, messagePolicy);
+        }
+
+        TopicPlan(
+                String name,
+                boolean fifo,
+                int queueCount,
+                boolean precreated,
+                long reserveBytes,
+                boolean rejectsWhenFull) {
+            this(
+                    name,
+                    fifo ? TopicType.FIFO : TopicType.NORMAL,
+                    queueCount,
+                    precreated,
+                    reserveBytes,
+                    rejectsWhenFull,
+                    MessagePolicy.NONE);
+        }
+
         TopicPlan(String name, boolean inOrder, int queues, boolean precreated) {
             this(name, inOrder, queues, precreated, 0, false);
+        }
+
+        boolean fifo() {
+            return type == TopicType.FIFO;
         }
     }
 
@@ -156,13 +211,18 @@ record Script(
      */
     static int initialFeatureLevel(long seed) {
         boolean mayBeOlder = !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.FLOOD)
-                .contains(Scenario.of(seed));
+                        .contains(Scenario.of(seed))
+                && !Scenario.of(seed).hasRestore();
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
     /** Returns whether the history starts at a feature level with acknowledgement timeouts and lease renewal. */
     boolean hasAckTimeouts() {
         return initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level();
+    }
+
+    boolean discardsExpired() {
+        return Scenario.of(seed) == Scenario.EXPIRY && seed / 32 % 3 == 1;
     }
 
     boolean hasFloodProducer() {
@@ -183,7 +243,7 @@ record Script(
 
     /** Returns the documented lease of a push consumer that does not renew. */
     long ackTimeoutMillis(String group, String topic) {
-        boolean fifo = topics.stream().anyMatch(plan -> plan.name.equals(topic) && plan.fifo);
+        boolean fifo = topics.stream().anyMatch(plan -> plan.name.equals(topic) && plan.fifo());
         return group(group)
                 .ackTimeout
                 .orElse(fifo || !hasAckTimeouts() ? Duration.ofHours(3) : Duration.ofMinutes(15))
@@ -227,6 +287,7 @@ record Script(
                 case OUTAGE -> OUTAGE_MILLIS;
                 case LEASES -> LEASE_SCENARIO_DURATION_MILLIS;
                 case FLOOD -> FLOOD_SCENARIO_DURATION_MILLIS;
+                case CHOSEN_IDS -> 2 * DEFAULT_RUN_MILLIS;
                 case DAYS -> (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
                 default -> DEFAULT_RUN_MILLIS;
             };
@@ -245,10 +306,25 @@ record Script(
                     }
                 }
                 case FILTERS, POISON_MESSAGES, DAYS, MISTAKES -> addSingleTopicAndGroup(random.nextInt(4) == 0);
-                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> addSingleTopicAndGroup(false);
+                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP, CHOSEN_IDS -> addSingleTopicAndGroup(false);
                 case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
                 case REDRIVE -> addSingleTopicAndGroup(true);
                 case FLOOD -> addLowTrafficTopics();
+                case PRIORITY -> {
+                    topics.add(new TopicPlan("t1", TopicType.PRIORITY, 2 + random.nextInt(3), MessagePolicy.NONE));
+                    addGroup("g1", 3, false);
+                }
+                case EXPIRY -> {
+                    Optional<Duration> ttl = Optional.of(randomTtlMillis())
+                            .filter(millis -> millis > 0)
+                            .map(Duration::ofMillis);
+                    topics.add(new TopicPlan(
+                            "t1",
+                            random.nextInt(3) == 0 ? TopicType.FIFO : TopicType.NORMAL,
+                            1 + random.nextInt(3),
+                            new MessagePolicy(ttl, Optional.empty())));
+                    addGroup("g1", 3, false);
+                }
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
                     groups.add(new GroupPlan("g1", 10 + random.nextInt(60), false, true, Optional.empty()));
@@ -283,7 +359,7 @@ record Script(
                 addStep(DAY_MILLIS * day, "consumers begin again", (simulation, random) -> simulation.startConsumers());
             }
             long logBytesMax = random.nextInt(8) == 0 ? 30_000 + random.nextInt(30_000) : Long.MAX_VALUE / 4;
-            if (scenario == Scenario.SMALL_LOG) {
+            if (scenario == Scenario.SMALL_LOG || (scenario.hasRestore() && random.nextBoolean())) {
                 logBytesMax = 7_000L + random.nextInt(5_000);
             }
             if (scenario == Scenario.BACKUP && random.nextInt(3) > 0) {
@@ -314,6 +390,12 @@ record Script(
             }
             if (scenario == Scenario.STALE_LEADER && random.nextBoolean()) {
                 addDeposedLeaderSteps();
+            }
+            if (scenario == Scenario.CHOSEN_IDS) {
+                addChosenIdSteps();
+            }
+            if (scenario.hasRestore()) {
+                addKillTrimAndRestore();
             }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention =
@@ -393,28 +475,30 @@ record Script(
                     : random.nextLong(durationMillis);
         }
 
-        /** Returns a time at which producers send. Some themes send only in their first minute. */
+        /** Returns a time at which producers send. Some themes send only at their beginning. */
         private long randomSendTime() {
             return switch (scenario) {
                 case LONG, OUTAGE, LEASES -> random.nextLong(DEFAULT_RUN_MILLIS);
+                case EXPIRY -> random.nextLong(DEFAULT_RUN_MILLIS / 2);
                 default -> randomTime();
             };
         }
 
         private void addConsumers() {
             int number = 0;
-            boolean filters = scenario == Scenario.FILTERS || random.nextInt(3) == 0;
+            boolean filters = scenario == Scenario.FILTERS || (scenario != Scenario.PRIORITY && random.nextInt(3) == 0);
+            boolean needsBacklog = scenario == Scenario.PRIORITY || scenario == Scenario.EXPIRY;
             for (GroupPlan group : groups) {
                 for (int i = 0; i <= random.nextInt(3); i++) {
                     String name = "C" + ++number;
                     TopicPlan topic = topics.get(random.nextInt(topics.size()));
                     String tags = filters ? List.of("*", "a", "a || b", "b").get(random.nextInt(4)) : "*";
-                    boolean push = random.nextInt(scenario == Scenario.LEASES ? 6 : 3) > 0;
+                    boolean push = random.nextInt(scenario == Scenario.LEASES ? 6 : needsBacklog ? 2 : 3) > 0;
                     String language = CLIENT_LANGUAGES[random.nextInt(CLIENT_LANGUAGES.length)];
                     long work = randomProcessingMillis();
                     boolean atomic = random.nextInt(scenario == Scenario.LEASES ? 3 : 8) == 0;
                     int batch = 1 + random.nextInt(16);
-                    long begins = random.nextInt(3) == 0 ? randomTime() : random.nextInt(3_000);
+                    long begins = needsBacklog || random.nextInt(3) == 0 ? randomTime() : random.nextInt(3_000);
                     addStep(
                             begins,
                             name + " begins",
@@ -511,6 +595,46 @@ record Script(
                             random));
         }
 
+        private void addKillTrimAndRestore() {
+            addStep(
+                    randomTime(),
+                    "the leader dies",
+                    (simulation, random) ->
+                            simulation.leaderMachine().ifPresent(machine -> simulation.kill(machine, random)));
+            addStep(
+                    randomTime(),
+                    "the leader proposes an unchecked trim",
+                    (simulation, random) -> simulation.proposeUnsafeTrim());
+            addStep(
+                    random.nextLong(durationMillis - 10_000),
+                    "all replicas are restored",
+                    BrokerSimulation::restoreFromSnapshot);
+        }
+
+        private void addChosenIdSteps() {
+            Duration window = Duration.ofMillis(ChosenIdChecker.WINDOW_MILLIS);
+            topics.add(new TopicPlan(
+                    NamedProducer.TOPIC,
+                    TopicType.NORMAL,
+                    1,
+                    new MessagePolicy(Optional.empty(), Optional.of(window))));
+            for (int i = 0; i < 30; i++) {
+                String name = "N" + (1 + random.nextInt(2));
+                List<String> ids = random.ints(1L + random.nextInt(3), 0, 10)
+                        .mapToObj(number -> "order-" + number)
+                        .toList();
+                addStep(
+                        randomTime(),
+                        name + " sends " + ids,
+                        (simulation, random) -> new NamedProducer(simulation, name, random).send(ids));
+            }
+        }
+
+        /** Returns a time to live, or 0 for none. */
+        private long randomTtlMillis() {
+            return scenario == Scenario.EXPIRY && random.nextBoolean() ? 1 + random.nextLong(30_000) : 0;
+        }
+
         private void addClientFaults(String name, long atMillis) {
             // Delayed responses would look like too many backoff probes.
             switch (random.nextInt(scenario == Scenario.OUTAGE ? 2 : 5)) {
@@ -555,7 +679,7 @@ record Script(
             int count = (scenario == Scenario.FLOOD ? 40 : 5) + random.nextInt(60);
             String harmful = scenario == Scenario.LEASES
                     ? BrokerSimulation.SLOW_MESSAGE_ID_SUFFIX
-                    : scenario == Scenario.FLOOD
+                    : scenario == Scenario.FLOOD || scenario == Scenario.PRIORITY
                             ? BrokerSimulation.FAILING_MESSAGE_ID_SUFFIX
                             : BrokerSimulation.CRASHING_MESSAGE_ID_SUFFIX;
             boolean ends = scenario == Scenario.TRANSACTIONS
@@ -573,22 +697,23 @@ record Script(
             for (int i = 0; i < count; i++) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
                 String producer = "P" + (1 + random.nextInt(2));
-                String messageGroup = topic.fifo ? "k" + random.nextInt(3) : "";
+                String messageGroup = topic.fifo() ? "k" + random.nextInt(3) : "";
                 String tag = List.of("", "a", "b", "c").get(random.nextInt(4));
                 long at = randomSendTime();
-                long due = backsOff && !topic.fifo && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
+                boolean normal = topic.type == TopicType.NORMAL;
+                long due = backsOff && normal && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
                 if (due > 0
                         && scenario == Scenario.DAYS
                         && due < (MULTI_DAY_SCENARIO_DAYS - 1) * DAY_MILLIS
                         && random.nextBoolean()) {
                     due += DAY_MILLIS;
                 }
-                boolean half = backsOff && !topic.fifo && due == 0 && (ends || random.nextInt(3) == 0);
+                boolean half = backsOff && normal && due == 0 && (ends || random.nextInt(3) == 0);
                 List<SentMessage> together = new ArrayList<>();
                 // One seed in five, of each theme, has our own client.
                 boolean inBatch = seed / 20 % 5 == 2 && (half || due > 0) && i % 4 != 0;
                 // In a fifth of those seeds, it also sends normal messages to several queues at once.
-                boolean inMany = seed / 20 % 25 == 2 && !topic.fifo && !half && due == 0 && i % 4 != 0;
+                boolean inMany = seed / 20 % 25 == 2 && normal && !half && due == 0 && i % 4 != 0;
                 for (int of = inBatch || inMany ? 1 + random.nextInt(4) : random.nextInt(5) == 0 ? 3 : 1;
                         of > 0;
                         of--) {
@@ -605,7 +730,9 @@ record Script(
                             messageGroup,
                             tag,
                             itsDue,
-                            half));
+                            half,
+                            topic.type == TopicType.PRIORITY ? random.nextInt(topic.queueCount + 1) : -1,
+                            randomTtlMillis()));
                 }
                 Producer.FollowUp then = randomActionAfterSend(due > 0, half);
                 if (due > 0 && random.nextInt(4) == 0) {
@@ -733,6 +860,9 @@ record Script(
         }
 
         private void addOperatorSteps() {
+            if (scenario == Scenario.PRIORITY) {
+                return; // The checker assumes fixed levels, and no offset resets.
+            }
             if (scenario == Scenario.MISTAKES) {
                 addStep(
                         randomTime(),
