@@ -36,7 +36,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     /** The fields that the CLI exports. Those that {@link #parseLine} ignores describe only the original message. */
     private static final Pattern EXPORTED_FIELD = Pattern.compile(
             "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
-                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority");
+                    + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority|expiresAt");
 
     private static final int UNKNOWN_FIELDS_MAX = 20;
 

@@ -91,7 +91,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     void exportAndImportKeepPriorityTtlAndId() throws IOException {
         runOk("topic create ranked --type priority --queues 3");
         runOk("topic create ranked-copy --type priority --queues 3");
-        runOk("produce ranked -m a --priority 2 --ttl 1h --producer-name p --id 1")
+        runOk("produce ranked -m a --priority 2 --ttl 1h -k k --producer-name p --id 1")
                 .assertOutContains("stored 1 in");
         runOk("produce ranked --producer-name p --format %i,%p,%v -f", writeFile("1,2,again\n2,0,b"));
         run(
@@ -99,6 +99,7 @@ final class MessageCommandsTest extends ClusterPerClass {
                         writeFile("n,p,b\n,1,x\n4,-1,x\n5,high,x\n3,1,c"))
                 .assertFailed(CliExitCodes.PARTIAL, "3 of 4 messages failed", "line 2: the line has no message ID");
 
+        runOk("message query ranked --key k -o json").assertOutContains("expiresAt");
         String exported = writeFile(export("ranked").out());
         runOk("produce ranked-copy --format json --producer-name p -f", exported);
         runOk("produce ranked-copy --format json --producer-name p -f", exported);

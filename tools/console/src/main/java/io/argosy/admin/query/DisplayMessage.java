@@ -31,6 +31,7 @@ import java.util.Optional;
  * @param offset the queue offset; empty for a delayed message that is not due yet, or an uncommitted transactional
  *     message
  * @param dueAt the delivery time of a delayed message that is not due yet
+ * @param expiresAt the end of the time to live, which only a search reports
  */
 public record DisplayMessage(
         String id,
@@ -39,6 +40,7 @@ public record DisplayMessage(
         int queueId,
         Optional<Long> offset,
         Optional<Instant> dueAt,
+        Optional<Instant> expiresAt,
         Instant storedAt,
         Content content) {
 
@@ -141,6 +143,7 @@ public record DisplayMessage(
             .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
             .json("parked", message -> Optional.of(true).filter(yes -> message.isParkedTransaction()))
             .json("due", DisplayMessage::dueAt)
+            .json("expiresAt", DisplayMessage::expiresAt)
             .columnAndJson("STORED", "storedAt", DisplayMessage::storedAt)
             .json(DisplayMessage::content, Content.FIELDS)
             .column("KEYS", DisplayMessage::keys, ColumnLayout.SPARSE.withHideOrder(3))
@@ -164,6 +167,9 @@ public record DisplayMessage(
                 found.getQueueId(),
                 found.hasOffset() ? Optional.of(found.getOffset()) : Optional.empty(),
                 found.hasDueMillis() ? Optional.of(Instant.ofEpochMilli(found.getDueMillis())) : Optional.empty(),
+                Optional.of(found.getExpiresMillis())
+                        .filter(millis -> millis != 0)
+                        .map(Instant::ofEpochMilli),
                 Instant.ofEpochMilli(found.getStoredMillis()),
                 Content.of(message, found.getLacks()));
     }
@@ -176,6 +182,7 @@ public record DisplayMessage(
                 message.queue().group(),
                 message.queue().queueId(),
                 Optional.of(message.queueOffset()),
+                Optional.empty(),
                 Optional.empty(),
                 message.storedAt(),
                 new Content(
