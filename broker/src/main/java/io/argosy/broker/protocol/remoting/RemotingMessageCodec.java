@@ -168,7 +168,7 @@ final class RemotingMessageCodec {
             system.setMessageGroup(group);
         }
         if (hasEffectiveProperty(sent, PRIORITY_PROPERTY)) {
-            setPriority(system, parseLongProperty(properties, PRIORITY_PROPERTY));
+            setPriority(system, properties);
         }
         ByteString body = sent.body;
         if (body.isEmpty()) {
@@ -204,12 +204,13 @@ final class RemotingMessageCodec {
         return sent.properties.containsKey(name) && !isRetryTopic(sent.topic) && !ResourceNames.isDlqTopic(sent.topic);
     }
 
-    private static void setPriority(SystemProperties.Builder system, long priority) {
+    private static void setPriority(SystemProperties.Builder system, Map<String, String> properties) {
+        long priority = parseLongProperty(properties, PRIORITY_PROPERTY);
         if (priority < 0 || priority > Integer.MAX_VALUE) {
             throw RemotingResponseCode.invalidRequestError("the property " + PRIORITY_PROPERTY + " must be from 0 to "
                     + Integer.MAX_VALUE + ", not " + priority);
         }
-        if (system.getMessageType() != MessageType.NORMAL) {
+        if (system.getMessageType() != MessageType.NORMAL || properties.containsKey(RemotingProperties.ORDER_KEY)) {
             throw RemotingResponseCode.invalidRequestError("a message with a priority (" + PRIORITY_PROPERTY
                     + ") cannot have a delay, a message group or a transaction");
         }

@@ -185,6 +185,13 @@ class RemotingMessageCodecTest {
     }
 
     @Test
+    void priorityWithAMessageGroupIsRejected() {
+        assertThatThrownBy(() -> toStoredMessage("_SYS_MSG_PRIORITY_", "1", "__SHARDINGKEY", "g"))
+                .hasMessageContaining("message group")
+                .hasFieldOrPropertyWithValue("code", RemotingResponseCode.INVALID_REQUEST);
+    }
+
+    @Test
     void malformedPriorityOrTimeToLiveIsRejected() {
         for (String name : List.of("_SYS_MSG_PRIORITY_", "ARGOSY_TTL_MS")) {
             for (String value : List.of("-1", "high", "", "42949672960")) {
