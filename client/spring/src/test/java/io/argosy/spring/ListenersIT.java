@@ -295,6 +295,10 @@ final class ListenersIT {
                                     .tag("orders.eu")
                                     .priority(1)
                                     .id("1"),
+                            template.message("ranked", "urgent")
+                                    .tag("orders")
+                                    .priority(1)
+                                    .id("2"),
                             template.message("ranked", "duplicate")
                                     .tag("orders")
                                     .priority(1)
@@ -314,8 +318,11 @@ final class ListenersIT {
 
                     context.getBean(ArgosyListeners.class).start();
 
-                    awaitReceived("urgent", "routine");
-                    assertThat(notes.received).containsExactly("urgent", "routine");
+                    await().atMost(TIMEOUT).until(() -> notes.received.size() >= 3);
+                    // The consumer's two concurrent receive requests can complete in either order.
+                    assertThat(notes.received)
+                            .startsWith("urgent")
+                            .containsExactlyInAnyOrder("urgent", "urgent", "routine");
                 });
     }
 }
