@@ -89,7 +89,11 @@ final class LimitsTable {
                     "Messages per receive, push consumer of the RocketMQ Java gRPC client",
                     Unit.COUNT,
                     "wire.protocol.PushBatchSizePolicy#MESSAGES_MAX"),
-            new Limit("Messages per receive, Argosy Java client", Unit.COUNT, "broker.api.ReadLimits#MESSAGES_MAX"),
+            new Limit("Messages per receive, Argosy simple consumer", Unit.COUNT, "broker.api.ReadLimits#MESSAGES_MAX"),
+            new Limit(
+                    "Messages per receive, Argosy push consumer",
+                    Unit.COUNT,
+                    "wire.protocol.RangeDelivery#RECEIVE_MESSAGES_MAX"),
             new Limit(
                     "In-flight messages per consumer group and topic",
                     Unit.COUNT,
