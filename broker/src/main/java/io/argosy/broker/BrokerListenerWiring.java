@@ -214,7 +214,7 @@ final class BrokerListenerWiring {
                 .orElse(new QueueBoundsLookup.Bounds(0, 0));
         return RemotingHandlerWiring.Dependencies.of(
                 services,
-                state.consumerGroups()::settings,
+                group -> state.consumerGroups().settings(group).effectivePriorityFactor(),
                 finder,
                 queueBounds,
                 new OpenTransactionScanner(

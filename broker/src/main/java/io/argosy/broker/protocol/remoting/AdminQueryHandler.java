@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
@@ -34,6 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -41,7 +41,10 @@ import java.util.stream.Collectors;
  * service, which checks the user's permissions.
  */
 record AdminQueryHandler(
-        RouteSource routes, Function<String, ConsumerGroupSettings> groupSettings, InstantSource clock) {
+        RouteSource routes,
+        ToIntFunction<String> maxAttemptsLookup,
+        ToIntFunction<String> priorityFactorLookup,
+        InstantSource clock) {
 
     /** The name of the RocketMQ topic attribute that holds the topic's type, such as FIFO. */
     static final String TYPE_ATTRIBUTE = "message.type";
@@ -132,8 +135,8 @@ record AdminQueryHandler(
                     + ':'
                     + groupSettingsJson(
                             name,
-                            groupSettings.apply(name).effectiveDeliveryAttempts(),
-                            groupSettings.apply(name).effectivePriorityFactor(),
+                            maxAttemptsLookup.applyAsInt(name),
+                            priorityFactorLookup.applyAsInt(name),
                             paused.contains(name));
             String table = RemotingJson.join(groups.getGroupsList(), entry);
             request.respondOk("{\"dataVersion\":" + DATA_VERSION_JSON + ",\"subscriptionGroupTable\":{" + table + "}}");
@@ -149,7 +152,7 @@ record AdminQueryHandler(
                     group.hasSettings() ? settings.getAttempts() : ClientSettingsPolicy.DEFAULT.deliveryAttempts();
             int factor = settings.hasPriorityFactor()
                     ? settings.getPriorityFactor()
-                    : ConsumerGroupSettings.PRIORITY_FACTOR_STRICT;
+                    : AdminAttributeParser.PRIORITY_FACTOR_DEFAULT;
             request.respondOk(
                     groupSettingsJson(name, attemptsMax, factor, settings.getPausedUntilMillis() > clock.millis()));
         });
@@ -157,7 +160,7 @@ record AdminQueryHandler(
 
     /** RocketMQ's dashboard sends all these settings back when a user changes one. */
     private static String groupSettingsJson(String name, int attempts, int priorityFactor, boolean isPaused) {
-        String attributes = priorityFactor == ConsumerGroupSettings.PRIORITY_FACTOR_STRICT
+        String attributes = priorityFactor == AdminAttributeParser.PRIORITY_FACTOR_DEFAULT
                 ? ""
                 : "\"attributes\":{\"priority.factor\":\"" + priorityFactor + "\"},";
         return "{" + attributes + "\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused

@@ -5,7 +5,6 @@ import static io.argosy.server.remoting.RequestCode.QUERY_ASSIGNMENT;
 import io.argosy.broker.leader.remoting.AppliedTopicNumbers;
 import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.common.BrokerServices;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.RemotingProducers;
 import io.argosy.server.remoting.RemotingAccessControl;
@@ -32,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /** Creates the handlers of the remoting requests that only a broker serves, and assigns them to their request codes. */
 public final class RemotingHandlerWiring {
@@ -41,7 +41,8 @@ public final class RemotingHandlerWiring {
      *
      * @param selfId the ID of this replica
      * @param openTransactions supplies the topics with open transactions, by producer group
-     * @param groupSettings returns the settings of a consumer group, given its full name
+     * @param maxAttemptsLookup returns the maximum delivery attempts of a consumer group, given its full name
+     * @param priorityFactorLookup returns the priority factor of a consumer group, given its full name
      * @param adminService the admin service, which checks the permissions of its callers
      * @param clientRejectionReason the reason why clients are not accepted yet; empty if they are accepted
      */
@@ -52,7 +53,8 @@ public final class RemotingHandlerWiring {
             Supplier<Map<String, Set<String>>> openTransactions,
             OffsetIdTopicNumbers topicNumbers,
             MessageLookupSource lookupSource,
-            Function<String, ConsumerGroupSettings> groupSettings,
+            ToIntFunction<String> maxAttemptsLookup,
+            ToIntFunction<String> priorityFactorLookup,
             Supplier<ServerServiceDefinition> adminService,
             Supplier<Optional<String>> clientRejectionReason,
             SendAdmission admission,
@@ -61,7 +63,7 @@ public final class RemotingHandlerWiring {
 
         public static Dependencies of(
                 BrokerServices services,
-                Function<String, ConsumerGroupSettings> groupSettings,
+                ToIntFunction<String> priorityFactorLookup,
                 MessageLookupSource finder,
                 QueueBoundsLookup bounds,
                 OpenTransactionScanner transactions,
@@ -75,7 +77,8 @@ public final class RemotingHandlerWiring {
                     transactions::openTransactions,
                     new AppliedTopicNumbers(services.group(), services.topics(), services.features()),
                     finder,
-                    groupSettings,
+                    group -> services.groupSettings().apply(group).deliveryAttempts(),
+                    priorityFactorLookup,
                     adminService,
                     // Replicas without this feature would misinterpret some requests of remoting clients.
                     () -> services.features().disabledReason(Feature.USER_SCOPED_CLIENTS),
@@ -123,7 +126,8 @@ public final class RemotingHandlerWiring {
         RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.auditLog());
         MessageSearchHandler searches =
                 new MessageSearchHandler(dependencies.lookupSource, ids, isLeader, keys, audit, clock);
-        AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.groupSettings, clock);
+        AdminQueryHandler queries =
+                new AdminQueryHandler(routes, dependencies.maxAttemptsLookup, dependencies.priorityFactorLookup, clock);
         AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, isLeader, clock);
         AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
         AdminChangeHandler changes = new AdminChangeHandler(queries, isLeader, dependencies.registrationWaiter);

@@ -1,11 +1,9 @@
 package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.rocketmq.ForwardingBrokerApi;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.listener.ClientLimits;
@@ -184,9 +182,8 @@ final class TestRemotingServer implements AutoCloseable {
                         Map::of,
                         NO_TOPICS,
                         finder,
-                        group -> group.equals("brief")
-                                ? TestSettings.groupWithMaxAttempts(3)
-                                : ConsumerGroupSettings.NONE,
+                        group -> group.equals("brief") ? 3 : 17,
+                        group -> AdminAttributeParser.PRIORITY_FACTOR_DEFAULT,
                         () -> ServerServiceDefinition.builder("none").build(),
                         () -> closedReason,
                         admitAll(),
