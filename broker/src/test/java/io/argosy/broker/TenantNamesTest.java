@@ -169,6 +169,7 @@ final class TenantNamesTest {
                 "the reserve pool",
                 "quota topics",
                 "origin_topic: \"(hidden, id",
+                "warnings: \"topic (hidden, id",
                 "conflicts {",
                 "rejections {",
                 "client-of-" + BANK_PRODUCER,
@@ -324,6 +325,7 @@ final class TenantNamesTest {
                         .setName(topic)
                         .setQueueCount(1)
                         .setReserveBytes(reserveBytes)
+                        .setTtlMillis(86_400_000)
                         .build());
         assertOk(created.getStatus());
         int id = created.getTopic().getTopicId();

@@ -87,7 +87,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
 
     private String redactGroupField(AdminCaller caller, String field, String text, String group) {
         return switch (field) {
-            case "topic", "topics", "origin_topic", "detail", "other_detail", "message" ->
+            case "topic", "topics", "origin_topic", "detail", "other_detail", "message", "warnings" ->
                 NAME.matcher(text)
                         .replaceAll(name -> isHiddenTopicOfOtherNamespace(caller, name.group(), group)
                                 ? placeholder(name.group())
