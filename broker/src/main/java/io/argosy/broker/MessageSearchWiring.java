@@ -63,9 +63,9 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
     }
 
     @Override
-    public MessageHistory history(String id, String group) {
+    public MessageHistory history(MessageHistory.Query query) {
         rejectIfBackfillingLog();
-        return explainer.history(id, group);
+        return explainer.history(query);
     }
 
     /** Rejects a search on a backfilling follower, so that the caller tries another replica. */

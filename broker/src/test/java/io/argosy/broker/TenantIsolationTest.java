@@ -118,6 +118,7 @@ final class TenantIsolationTest {
                 .addGrants(grant(TestUser.WRITER.name(), GRANTED_ACTION_MANAGE, "topic:shop-*"))
                 .addGrants(grant(TestUser.READER.name(), GRANTED_ACTION_SUBSCRIBE, "group:shop-*"))
                 .addGrants(grant(TestUser.READER.name(), GRANTED_ACTION_MANAGE, "group:shop-*"))
+                .addGrants(grant(TestUser.READER.name(), GRANTED_ACTION_MANAGE, "topic:parcels"))
                 .build();
     }
 
@@ -144,6 +145,18 @@ final class TenantIsolationTest {
         assertThat(explainMessage(TestUser.MANAGER, "hr").getMessage().toStringUtf8())
                 .isEmpty();
         assertThat(explainMessage(SUPERUSER, "hr").getMessage().toStringUtf8()).contains(CONFIDENTIAL_BODY);
+    }
+
+    @Test
+    void earlierMessageWithTheSameIdInAHiddenTopicDoesNotHideAHistory() {
+        for (String topic : List.of("payroll", "parcels")) {
+            var request = sendRequest(textMessage(topic, propertiesWithId("no-17"), CONFIDENTIAL_BODY));
+            assertOk(client(SUPERUSER).sendMessage(request).getStatus());
+        }
+
+        assertThat(explainMessage(TestUser.READER, "no-17").toString())
+                .contains("parcels")
+                .doesNotContain("payroll");
     }
 
     @Test

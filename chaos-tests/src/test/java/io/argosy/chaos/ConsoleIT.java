@@ -202,7 +202,9 @@ class ConsoleIT {
         assertThat(openPage("messages?topic=-looks")).contains("<img src=x");
         assertThat(openPage("topics/" + LONG_NAME)).contains(LONG_NAME);
         assertThat(openPage("dead/-reads")).contains("argosy dlq reasons -- -reads");
-        String later = cluster.cliJson("timer", "list").at("/items/0/messageId").asText();
+        var timer = cluster.cliJson("timer", "list").at("/items/0");
+        String later =
+                timer.get("messageId").asText() + "?topic=" + timer.get("topic").asText();
         openPage("timers");
         assertThat(browser.evaluate("document.querySelector('main td a').hash")).isEqualTo("#/messages/" + later);
         assertThat(openPage("messages/" + later)).contains("This message is scheduled for later delivery.");

@@ -190,7 +190,7 @@ final class ConsoleApiHandler {
                     if (name.isEmpty()) {
                         messagePageHandler.addSearchPage(response, snapshot, query);
                     } else {
-                        messagePageHandler.addTrace(response, name);
+                        messagePageHandler.addTrace(response, name, query.getOrDefault("topic", ""));
                     }
                 }
                 case "deleted" -> {

@@ -92,9 +92,9 @@ final class MessagePageHandler {
         return Math.min(PagedListJson.parseNumber(query.getOrDefault("skip", "0")), SKIPPED_MESSAGES_MAX);
     }
 
-    void addTrace(ObjectNode response, String id) {
+    void addTrace(ObjectNode response, String id, String topic) {
         try {
-            response.set("life", queryRunner.runQueryAsJson(new ExplainMessage(id, "")));
+            response.set("life", queryRunner.runQueryAsJson(new ExplainMessage(id, topic, "")));
         } catch (CommandFailure e) {
             if (!e.isPermanent()) {
                 throw e;

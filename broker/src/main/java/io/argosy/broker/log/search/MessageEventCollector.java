@@ -15,6 +15,7 @@ import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.server.session.ClientKey;
@@ -117,7 +118,8 @@ final class MessageEventCollector {
                 .min());
     }
 
-    void collect(String id) {
+    void collect(MessageHistory.Query query) {
+        String id = query.id();
         long last = messages.appliedIndex();
         // Search from the creation time in the message ID first. If that finds nothing, search the whole log, because
         // the producer's clock may have been wrong.
@@ -129,7 +131,7 @@ final class MessageEventCollector {
                                 SearchMatcher.forMessageId(id),
                                 from,
                                 SearchPosition.after(last),
-                                this::onOccurrence)
+                                occurrence -> !isSelected(occurrence, query) || onOccurrence(occurrence))
                         .isEmpty();
             }
         }
@@ -152,6 +154,25 @@ final class MessageEventCollector {
                         })
                 .isEmpty();
         complete &= events.size() < EVENTS_MAX && scanner.reader().corruptCount() == 0;
+    }
+
+    private boolean isSelected(MessageLogOccurrence occurrence, MessageHistory.Query query) {
+        if (message.isEmpty() && !query.isVisibleTopic().test(occurrence.topicId())) {
+            return false;
+        }
+        if (query.topic().isEmpty()) {
+            return true;
+        }
+        String topic = messages.sources()
+                .topics()
+                .topicIncludingDeleted(occurrence.topicId())
+                .map(TopicView::name)
+                .orElse("");
+        if (ResourceNames.isDlqTopic(topic)) {
+            return query.topic().equals(property(occurrence.bytes(), DeadLetterProperties.ORIGIN_TOPIC));
+        }
+        // Only the remoting protocol can decode the origin of a retry copy, so all later ones are included.
+        return query.topic().equals(topic) || (ResourceNames.isRetryTopic(topic) && message.isPresent());
     }
 
     /** Returns whether the consumer group receives this copy. A redriven copy may be for a single group. */

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.IntPredicate;
 
 /**
  * The history and current state of one message.
@@ -25,6 +26,15 @@ public record MessageHistory(
         events = List.copyOf(events);
         groupStatuses = List.copyOf(groupStatuses);
     }
+
+    /**
+     * Selects a history. IDs that applications choose are not unique across topics.
+     *
+     * @param topic the topic to which the message was sent, or empty for any
+     * @param group the only consumer group to include, or empty for all groups
+     * @param isVisibleTopic tests whether the caller may see a topic, by ID. The history starts in such a topic
+     */
+    public record Query(String id, String topic, String group, IntPredicate isVisibleTopic) {}
 
     /**
      * A current or former queue position of the message. The offset is -1 if the message is not enqueued or was

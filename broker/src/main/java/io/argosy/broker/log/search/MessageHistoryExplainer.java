@@ -34,14 +34,10 @@ public record MessageHistoryExplainer(
         BiPredicate<String, Integer> isLastAttempt,
         InstantSource clock) {
 
-    /**
-     * Returns the history of the message with the given ID.
-     *
-     * @param group the only consumer group to include, or empty for all groups
-     */
-    public MessageHistory history(String id, String group) {
+    public MessageHistory history(MessageHistory.Query query) {
         MessageEventCollector story = new MessageEventCollector(messages);
-        story.collect(id);
+        story.collect(query);
+        String group = query.group();
         List<Event> events = story.events().stream()
                 .filter(event -> group.isEmpty()
                         || event.group().isEmpty()

@@ -80,12 +80,7 @@ public record AdminDependencies(
          */
         MessageSearch.Page findMessages(MessageSearchQuery query);
 
-        /**
-         * Returns the history of the message with the given ID.
-         *
-         * @param group the only consumer group to include, or empty for all groups
-         */
-        MessageHistory history(String id, String group);
+        MessageHistory history(MessageHistory.Query query);
     }
 
     TopicTable topics() {

@@ -168,7 +168,9 @@ final class MessageSearchCommands {
     void describeMessageHistory(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> responses) {
         ExplainMessageResponse.Builder response = ExplainMessageResponse.newBuilder();
         respond(responses, response::setStatus, response::build, () -> {
-            MessageHistory history = messages.history(request.getMessageId(), request.getGroup());
+            MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), topics);
+            MessageHistory history = messages.history(new MessageHistory.Query(
+                    request.getMessageId(), request.getTopic(), request.getGroup(), redaction::canSee));
             response.setPartial(!history.complete());
             addHistory(history, response);
             if (!response.getMessage().isEmpty() || !isUserSearchingByIdOrKey(request.getMessageId())) {

@@ -547,7 +547,7 @@ class MessageSearchTest {
                         (group, topic) -> Set.of(),
                         (group, attempt) -> attempt >= 2,
                         leader.clock)
-                .history(id, "");
+                .history(new MessageHistory.Query(id, "", "", topicId -> true));
     }
 
     private Stream<EventType> eventTypes(String id) {

@@ -48,7 +48,7 @@ class MessageSearchCommandsTest {
                     }
 
                     @Override
-                    public MessageHistory history(String id, String group) {
+                    public MessageHistory history(MessageHistory.Query query) {
                         return new MessageHistory(Optional.empty(), List.of(), List.of(), true, 0);
                     }
                 },

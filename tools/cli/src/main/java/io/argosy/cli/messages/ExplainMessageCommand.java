@@ -36,10 +36,13 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
             description = "Show only this consumer group")
     private String group = "";
 
+    @Option(names = "--topic", paramLabel = "TOPIC", description = MessageCommand.TOPIC_OF_ID_HELP)
+    private String topic = "";
+
     @Override
     public Integer call() {
         BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
-        ExplainMessage.Result result = connection.run(new ExplainMessage(id, group), fanOut);
+        ExplainMessage.Result result = connection.run(new ExplainMessage(id, topic, group), fanOut);
         connection.printResult(result, () -> formatResult(result));
         if (result.history().getPartial()) {
             connection.printNote(

@@ -40,6 +40,9 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy message query --key order-13", "argosy message list orders"})
 public final class MessageCommand extends ParentCommand {
 
+    static final String TOPIC_OF_ID_HELP =
+            "Topic to which the message was sent. Use it if applications chose the same ID in several topics";
+
     @Command(
             name = "get",
             description = {
@@ -64,12 +67,17 @@ public final class MessageCommand extends ParentCommand {
                 description = "Message ID, as reported by a client or by 'argosy consume -o json'")
         private String id = "";
 
+        @Option(names = "--topic", paramLabel = "TOPIC", description = TOPIC_OF_ID_HELP)
+        private String topic = "";
+
         @Override
         public void run() {
             boolean complete = true;
             for (String wanted : MessageFinder.idSpellings(id)) {
                 Result result = search(wanted);
-                Optional<DisplayMessage> message = result.messages().stream().min(COPY_PREFERENCE_ORDER);
+                Optional<DisplayMessage> message = result.messages().stream()
+                        .filter(found -> topic.isEmpty() || topic.equals(found.originTopic()))
+                        .min(COPY_PREFERENCE_ORDER);
                 if (message.isPresent()) {
                     connection.printResult(
                             "Message", DisplayMessage.FIELDS.json(message.get()), () -> formatMessage(message.get()));
@@ -101,6 +109,7 @@ public final class MessageCommand extends ParentCommand {
             appendLine(text, "keys", message.keys());
             appendLine(text, "tag", content.tag().orElse(""));
             appendLine(text, "group", content.messageGroup().orElse(""));
+            appendLine(text, "priority", content.priority().map(String::valueOf).orElse(""));
             appendLine(text, "trace", content.traceParent().orElse(""));
             content.properties().forEach((name, value) -> appendLine(text, "property", name + " = " + value));
             return text + System.lineSeparator() + message.singleLineBody() + System.lineSeparator();

@@ -114,6 +114,29 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
+    void topicSelectsAmongMessagesWithTheSameChosenId() {
+        List<String> topics = List.of("invoices", "parcels");
+        for (String topic : topics) {
+            runOk("produce " + topic + " --producer-name p --id no-17 --priority 1 --ttl 1ms -m", topic);
+            await().untilAsserted(() -> {
+                run("consume " + topic + " --group clerks --idle 100ms");
+                run("dlq show clerks -o json").assertOutContains(topic);
+            });
+        }
+
+        for (String topic : topics) {
+            assertThat(runOk("message get no-17 --topic", topic).out())
+                    .contains(topic)
+                    .containsPattern("priority +1");
+            assertThat(runOk("message explain no-17 --topic", topic).out())
+                    .contains(topic)
+                    .containsOnlyOnce("stored in")
+                    .containsOnlyOnce("ttl-expired");
+        }
+        run("message explain no-17 --topic other").assertFailed(CliExitCodes.REJECTED, "no message has the ID no-17");
+    }
+
+    @Test
     void invalidPriorityTtlOrIdOptionIsAUsageError() {
         Map.of(
                         "-n 2 --priority -1", "priority",
@@ -446,7 +469,7 @@ final class MessageCommandsTest extends ClusterPerClass {
         noKey.assertSucceeded().assertErrContains("no message of finds has this key");
         run("message query --key b").assertErrContains("no message of any topic that you may read");
         run("message query", "", "--key", "a").assertExitCode(CliExitCodes.REJECTED);
-        noId.assertFailed(CliExitCodes.REJECTED, "'a' is not a message ID", "--key");
+        noId.assertFailed(CliExitCodes.REJECTED, "no message has the ID a", "--key");
         for (Run wrong : List.of(
                 run("message query finds --key", ""),
                 run("message get", ""),

@@ -222,7 +222,12 @@ public record DisplayMessage(
 
     /** Returns a key that a message shares with its dead-letter and redriven copies. */
     List<String> identitySharedByCopies() {
-        return List.of(brokerGroup, id, isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic);
+        return List.of(brokerGroup, id, originTopic());
+    }
+
+    /** Returns the topic, or for a dead-letter message the topic that it came from. */
+    public String originTopic() {
+        return isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic;
     }
 
     /** Describes where the message is, such as {@code queue 3, offset 120}. */

@@ -18,9 +18,11 @@ import java.util.List;
 /**
  * Traces a message from its send to each delivery, failure and acknowledgement.
  *
+ * @param topic the topic to which the message was sent, or empty for any
  * @param group a consumer group, or empty for all
  */
-public record ExplainMessage(String id, String group) implements ClusterQuery.Admin<ExplainMessage.Result> {
+public record ExplainMessage(String id, String topic, String group)
+        implements ClusterQuery.Admin<ExplainMessage.Result> {
 
     /** The history of the message, from the broker group that stores it. */
     public record Result(String brokerGroup, ExplainMessageResponse history) implements QueryResult {
@@ -70,6 +72,7 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
             if (parts.stream().allMatch(part -> part.response().getMessage().isEmpty())) {
                 ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
                         .setMessageId(wanted)
+                        .setTopic(topic)
                         .setGroup(group)
                         .build();
                 parts.addAll(fanOut.queryWithLeaderCheck(admin, stub -> stub.explainMessage(request)));

@@ -68,14 +68,15 @@ public final class MessageFinder {
     /** @param complete whether the whole log was searched */
     public static CommandFailure notFound(String id, boolean complete) {
         String reason;
-        if (!ID_PATTERN.matcher(id).matches()) {
-            reason = "'" + id + "' is not a message ID; to search by key, use 'argosy message query --key KEY'";
-        } else if (complete) {
+        if (complete) {
             reason = "no message has the ID " + id
                     + ". The message may have been deleted, or you may lack the describe permission on its topic";
         } else {
             reason = "no message with the ID " + id
                     + " was found before the search timed out; use a longer timeout, such as --timeout 5m";
+        }
+        if (!ID_PATTERN.matcher(id).matches()) {
+            reason += ". To search by key, use 'argosy message query --key KEY'";
         }
         return CommandFailure.rejected(reason);
     }

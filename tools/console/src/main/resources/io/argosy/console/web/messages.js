@@ -5,7 +5,7 @@ import { L, b, breakable, clock, h, localizeTimes, n, name, one, option, parseLo
 import { actionButton } from './dialog.js';
 import { formatJson } from './json.js';
 import { emptyPage, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
-import { link } from './navigation.js';
+import { link, messageLink } from './navigation.js';
 import { failure, produce, reasonText, redriveOne } from './pages.js';
 
 /** A live tail searches only this far back, so that a filter with few matches does not scan the whole log at each refresh. */
@@ -57,7 +57,7 @@ const pager = (a, query) => !query.get('live') && (a.older || query.get('to')) &
 
 const partialSearchNote = () => L('The search did not cover the whole log. Narrow the time range.', '尚未查找全部日志：请指定时间以缩小范围。');
 
-routes.messages = (resource, query) => (resource ? historyPage(resource) : page('messages', search(query), L('Messages', '消息'), cliArgs(query), a => {
+routes.messages = (resource, query) => (resource ? historyPage(resource, query.get('topic')) : page('messages', search(query), L('Messages', '消息'), cliArgs(query), a => {
   const topic = a.topic, key = query.get('key'), live = query.get('live'), list = a.messages || [];
   if (!topic && key) return keySearchPage(a, query);
   if (!topic) return [pageHeader({ title: L('Messages', '消息'), sentence: noTopics(a) })];
@@ -73,7 +73,7 @@ routes.messages = (resource, query) => (resource ? historyPage(resource) : page(
     }),
     searchForm(effectiveQuery, topic),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
-      list.map(m => [name(m.keys[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
+      list.map(m => [name(m.keys[0] || m.messageId, messageLink(m)), clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
     pager(a, effectiveQuery),
   ];
 }, null, a => searchForm(query, a.topic)));
@@ -98,7 +98,7 @@ function messageStatus(a, m) {
   // Show the last group instead of "and 1 more", which takes the same space.
   const all = [...m.outcomes].sort((x, y) => severityRank(x) - severityRank(y)), rest = all.length > GROUPS_SHOWN + 1 ? all.length - GROUPS_SHOWN : 0;
   return [all.slice(0, all.length - rest).map(o => h('div', {}, h('div.became', {}, name(o.name, link('groups', o.name)), outcome(o)), failure(o.failure))),
-    rest > 0 && h('a.small', { href: link('messages', m.messageId) }, L(`and ${rest} more`, `另有 ${rest} 个`))];
+    rest > 0 && h('a.small', { href: messageLink(m) }, L(`and ${rest} more`, `另有 ${rest} 个`))];
 }
 
 function keySearchPage(a, query) {
@@ -117,7 +117,7 @@ function keySearchPage(a, query) {
     }),
     searchForm(query, ''),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Status by consumer group', zh: '各消费组的状态', long: true }],
-      list.map(m => [name(key, link('messages', m.messageId)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '', messageStatus(a, m)]), L('Messages', '消息'))),
+      list.map(m => [name(key, messageLink(m)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '', messageStatus(a, m)]), L('Messages', '消息'))),
     pager(a, query),
   ];
 }
@@ -179,7 +179,9 @@ function fullBody(m) {
     formatted !== null && formatted !== text && h('details.raw', {}, h('summary', {}, L('Raw body', '原始内容')), h('pre.message', { dir: 'auto' }, text))];
 }
 
-const historyPage = id => page('messages/' + encodeURIComponent(id), null, id, ['argosy', 'message', 'explain', ...positional(id)], a => {
+const explainArgs = (id, topic) => ['argosy', 'message', 'explain', ...(topic ? option('--topic', topic) : []), ...positional(id)];
+
+const historyPage = (id, topic) => page('messages/' + encodeURIComponent(id), topic && { topic }, id, explainArgs(id, topic), a => {
   const m = a.life, events = m.events, groups = m.outcomes;
   const from = Date.parse(events[0]?.at ?? m.bornAt), to = Math.max(...events.map(e => Date.parse(e.at)), from + 1);
   const open = groups.filter(g => ['UNREAD', 'IN_WORK', 'COMES_AGAIN'].includes(g.state)), dead = new Set(groups.filter(g => g.state === 'DEAD_LETTER').map(g => g.name));
@@ -188,7 +190,7 @@ const historyPage = id => page('messages/' + encodeURIComponent(id), null, id, [
     [L('Sent', '发送'), `${clock(Date.parse(m.bornAt), true)}, ${m.bornHost}`], m.traceParent && [L('Trace', '链路'), h('code', {}, m.traceParent)], ...Object.entries(m.properties), ['ID', h('code', {}, m.messageId)]].filter(Boolean);
   return [
     pageHeader({
-      up: ['messages', L('Messages', '消息')], title: m.keys[0] || m.messageId, cli: ['argosy', 'message', 'explain', ...positional(id)],
+      up: ['messages', L('Messages', '消息')], title: m.keys[0] || m.messageId, cli: explainArgs(id, topic),
       sentence: m.parked ? L('The transaction of this message is parked and needs your decision.', '它的事务没有结束，等待你来决定。') : dead.size ? say('Moved to the dead-letter queue of {g}.', '已移入 {g} 的死信队列。', { g: b([...dead].join(', ')) })
         : open.length ? say('{n} consumer {groups} {have} not acknowledged this message yet.', '有 {n} 个消费组尚未完成。', { n: b(n(open.length)), groups: one(open.length, 'group', 'groups'), have: one(open.length, 'has', 'have') })
           : groups.length ? none(a, 'All consumer groups have finished with this message.', '所有消费组都已处理。', 'All consumer groups visible to you have finished with this message.', '您可以查看的消费组都已处理。') : (unqueuedTexts[events.at(-1)?.what] || noSubscriber)(a),

@@ -16,6 +16,14 @@ export function currentRoute() {
 
 export const link = (page, thing, query) => `#/${page}${thing ? '/' + encodeURIComponent(thing) : ''}${query ? '?' + new URLSearchParams(query) : ''}`;
 
+/** Returns the query that names the topic to which a message was sent, because several topics can have the same ID. */
+export function originQuery(m) {
+  const topic = m.topic?.startsWith('%') ? m.properties?.DLQ_ORIGIN_TOPIC : m.topic;
+  return topic && !topic.startsWith('%') ? { topic } : null;
+}
+
+export const messageLink = m => link('messages', m.messageId, originQuery(m));
+
 const badges = {};
 let user = '';
 

@@ -5,7 +5,7 @@ import { bar, byHour, histogram, lagChart, sparklines } from './charts.js';
 import { L, b, big, breakable, clock, command, duration, exactDuration, gigabytes, h, n, name, noValue, now, one, option, positional, quoted, rate, say, shape, state, table } from './components.js';
 import { actionButton } from './dialog.js';
 import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
-import { link } from './navigation.js';
+import { link, messageLink, originQuery } from './navigation.js';
 import { logSection, spaceCells, spaceColumns, spaceFigures } from './space.js';
 import { issueLink, issueShape, issueTexts, issueTitle } from './troubles.js';
 
@@ -190,7 +190,7 @@ const removeOffsets = (group, topic) => ({
 const diagnosisItem = (group, r) => {
   const [what, next, quotation] = issueTexts(r);
   return reason(issueShape(r), breakable(what), [next, quoted(quotation)], r.code === 'LEFT_TOPIC' ? actionButton(L('Remove offsets …', '删除位点……'), () => removeOffsets(group, r.topic))
-    : r.messageId ? h('a.button', { href: link('messages', r.messageId) }, L('View message', '查看消息'))
+    : r.messageId ? h('a.button', { href: messageLink(r) }, L('View message', '查看消息'))
     : r.page === 'dead' ? h('a.button', { href: link('dead', group) }, issueLink(r)[2]) : r.code === 'PAUSED' ? actionButton(L('Resume now', '立即恢复'), () => resume(group)) : ['FEWER', 'NO_CONSUMER'].includes(r.code) && r.client && h('a.button', { href: link('clients', '', { find: group }) }, L('View clients', '查看客户端')));
 };
 
@@ -346,7 +346,7 @@ const deadLetterPage = (resource, before = lastDeadLetters) => page('dead/' + en
       h('p.small', {}, a.letters.lookedAt < all ? L(`Based on the newest ${n(a.letters.lookedAt)} of ${n(all)} messages, including redriven messages.`, `根据 ${n(all)} 条中最新的 ${n(a.letters.lookedAt)} 条，包括已重新投递的。`) : waiting !== all && L('Includes redriven messages. A message that failed again is counted once.', '包括已重新投递的；再次失败的消息只计一次。')), table([{ en: 'Reason', zh: '原因', wide: true }, { en: 'Original topic', zh: '来源' }, { en: 'Messages', zh: '死信数', num: true }, { en: 'Share', zh: '占比' }, { en: 'First', zh: '最早', num: true, less: true }, { en: 'Last', zh: '最近', num: true, less: true }, { en: '', zh: '', acts: true }],
       failureReasons.map((l, i) => [[reasonText(l.reason), failure(l.failure)], h('a', { href: link('topics', l.topic) }, l.topic), n(l.letters), bar(l.letters / most, n(l.letters)), clock(Date.parse(l.first)), clock(Date.parse(l.last)), waiting !== 0 && actionButton(L('Redrive …', '重新投递……'), () => redrive(resource, failureReasons, String(i)))]), L('Reasons', '原因')),
       rarer > 0 && h('p.small', {}, L(`The command above also lists the less frequent reasons (${n(rarer)} more).`, `上面的命令还会列出较少见的原因：${n(rarer)} 种。`))),
-    newest.length > 0 && section(L('Newest dead-letter messages', '最新死信'), 12, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Time', zh: '时间', num: true }, { en: 'Body', zh: '内容', long: true }], newest.map(m => [name(m.keys?.[0] || m.messageId, link('messages', m.messageId)), clock(Date.parse(m.storedAt), true), h('code.body', { dir: 'auto' }, m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300))]), L('Newest dead-letter messages', '最新死信'))),
+    newest.length > 0 && section(L('Newest dead-letter messages', '最新死信'), 12, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Time', zh: '时间', num: true }, { en: 'Body', zh: '内容', long: true }], newest.map(m => [name(m.keys?.[0] || m.messageId, messageLink(m)), clock(Date.parse(m.storedAt), true), h('code.body', { dir: 'auto' }, m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300))]), L('Newest dead-letter messages', '最新死信'))),
   ];
 });
 
@@ -354,12 +354,12 @@ const deadLetterPage = (resource, before = lastDeadLetters) => page('dead/' + en
 
 const keyOf = m => m.keys?.[0] || m.messageId;
 
-const keyLink = m => name(keyOf(m), link('messages', m.messageId));
+const keyLink = m => name(keyOf(m), messageLink(m));
 
 /** Loads a message body for a confirmation dialog, because list responses contain no bodies. */
 function bodyOf(m) {
   const shown = h('code.message.excerpt', { dir: 'auto' }, '…'), unknown = L('The message body could not be loaded.', '暂时无法显示消息内容。');
-  get('messages/' + encodeURIComponent(m.messageId)).then(({ life }) => (!life ? unknown : life.lacks ? L(`not shown: requires permission to ${life.lacks}`, `未显示：缺少权限 ${life.lacks}`) : life.body?.slice(0, 2000) ?? L('The body is not UTF-8 text.', '内容不是文本。')), () => unknown)
+  get('messages/' + encodeURIComponent(m.messageId), originQuery(m)).then(({ life }) => (!life ? unknown : life.lacks ? L(`not shown: requires permission to ${life.lacks}`, `未显示：缺少权限 ${life.lacks}`) : life.body?.slice(0, 2000) ?? L('The body is not UTF-8 text.', '内容不是文本。')), () => unknown)
     .then(text => { shown.textContent = text; });
   return shown;
 }
