@@ -31,7 +31,7 @@ public record TopicDescription(
         Optional<Duration> ttl,
         Duration dedupWindow) {
 
-    /** Creates the description of a topic without a time to live or a deduplication window. */
+    /** Creates the description of a topic without a time to live, and with the default deduplication window. */
     public TopicDescription(
             String name,
             List<String> brokerGroups,
@@ -53,7 +53,7 @@ public record TopicDescription(
                 whenFull,
                 reserveBytes,
                 Optional.empty(),
-                Duration.ZERO);
+                Duration.ofMinutes(10));
     }
 
     /** Creates the description of a topic without a reserve. */

@@ -15,6 +15,7 @@ import io.argosy.client.PushConsumer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.TopicOptions;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -74,13 +75,14 @@ final class RangeDeliveryTest {
     }
 
     @Test
-    void filterCanSplitAResponseIntoThousandsOfRanges() {
-        publish(8_000, 10, Compression.NONE);
+    void filterCanSplitAResponseIntoOneRangePerMessage() {
+        int matching = LongRun.ENABLED ? 4_000 : 200;
+        publish(2 * matching, 10, Compression.NONE);
         consumer.subscribe(name, Filter.tags("tag1"))
-                .batchListener(4_000, Duration.ofMillis(50), this::processAll)
+                .batchListener(matching, Duration.ofMillis(50), this::processAll)
                 .build();
-        eventually().until(() -> processed.size() >= 4_000 && lag() == 0);
-        assertThat(processed).hasSize(4_000).allMatch(message -> message.queueOffset() % 2 == 1);
+        eventually().until(() -> processed.size() >= matching && lag() == 0);
+        assertThat(processed).hasSize(matching).allMatch(message -> message.queueOffset() % 2 == 1);
     }
 
     @Test

@@ -334,7 +334,7 @@ final class CliContractTest {
         assertThat(offered).isGreaterThan(20);
         assertThat(Run.of("generate-completion").out())
                 .doesNotContain("UNSPECIFIED", "UNRECOGNIZED", "TOPIC_TYPE")
-                .contains("(\"normal\" \"fifo\")", "(\"read-write\" \"read\" \"write\" \"none\")");
+                .contains("(\"normal\" \"fifo\" \"priority\")", "(\"read-write\" \"read\" \"write\" \"none\")");
     }
 
     /** The completion script stores an option's candidates under its parameter label. */

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** The layout of {@code --help}, and the examples in it. */
 final class CommandHelpTest {
 
-    private static final Pattern SHELL_WORD = Pattern.compile("'([^']*)'|(\\S+)");
+    private static final Pattern SHELL_WORD = Pattern.compile("(['\"])(.*?)\\1|(\\S+)");
 
     @Test
     void helpOfEveryCommandShowsAValidExampleOfThatCommand() {
@@ -29,7 +29,7 @@ final class CommandHelpTest {
                 String[] words = SHELL_WORD
                         .matcher(example)
                         .results()
-                        .map(word -> word.group(word.group(1) == null ? 2 : 1))
+                        .map(word -> word.group(word.group(1) == null ? 3 : 2))
                         .skip(1)
                         .toArray(String[]::new);
 

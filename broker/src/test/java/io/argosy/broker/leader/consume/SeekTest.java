@@ -68,10 +68,10 @@ class SeekTest {
         QueueProgress pulled = new QueueProgress();
         new ProgressChange.PullCommitted(7).applyTo(pulled);
         new ProgressChange.OffsetReset(2, 1).applyTo(pulled);
-        assertThat(pulled).hasToString("opened=false handles=1 base=2 next=2 pull=2 acked= leases={}");
+        assertThat(pulled).hasToString("opened=false handles=1 base=2 next=2 pull=2 acked= leases=[]");
         new ProgressChange.PullCommitted(9).applyTo(pulled);
         new ProgressChange.Skipped(8).applyTo(pulled);
-        assertThat(pulled).hasToString("opened=false handles=1 base=8 next=8 pull=9 acked= leases={}");
+        assertThat(pulled).hasToString("opened=false handles=1 base=8 next=8 pull=9 acked= leases=[]");
     }
 
     @Test

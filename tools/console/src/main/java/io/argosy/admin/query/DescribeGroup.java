@@ -100,9 +100,12 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     public static final OutputFields<MemberRow> MEMBER_FIELDS = new OutputFields<MemberRow>()
             .columnAndJson("CLIENT", "client", row -> row.member.getClientId())
             .columnAndJson("TOPIC", "topic", row -> row.member.getTopic())
-            .columnAndJson("BROKER GROUP", "brokerGroup", MemberRow::brokerGroup)
+            .json("brokerGroup", MemberRow::brokerGroup)
             .json("queueIds", row -> row.member.getQueueIdsList())
-            .column("QUEUES", row -> row.member.getQueueIdsList().toString(), ColumnLayout.PLAIN.wrapped());
+            .column(
+                    "QUEUES",
+                    row -> row.brokerGroup + " " + row.member.getQueueIdsList(),
+                    ColumnLayout.PLAIN.wrapped());
 
     private static final OutputFields<ExpiredCount> EXPIRED_FIELDS = new OutputFields<ExpiredCount>()
             .json("topic", ExpiredCount::getTopic)
