@@ -103,7 +103,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a consumer group skips an in-flight message",
                         "leader/leases/SubscriptionDispatcher.java",
-                        "if (queue.redeliverable.containsKey(offset)) {",
+                        "if (delivery.state == UnackedRange.State.AWAITING_RETRY) {",
                         "if (queue.deliveries.containsKey(offset)) {",
                         "leader.leases.LongBacklogsTest.inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore"),
                 new Mutant(

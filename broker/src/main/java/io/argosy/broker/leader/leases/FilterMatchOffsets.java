@@ -18,7 +18,10 @@ final class FilterMatchOffsets {
     final MessageFilter filter;
 
     boolean scanning;
-    /** False if the last scan failed or found nothing. Lower priority levels then do not wait for the next scan. */
+    /**
+     * Whether lower priority levels wait for a running scan. False after a scan that failed or found nothing, until a
+     * receive request finds no scan running. Otherwise a stream of unmatched messages would starve those levels.
+     */
     boolean expectsMatches = true;
 
     private final MemoryCharge memory;

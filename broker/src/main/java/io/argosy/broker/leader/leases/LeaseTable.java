@@ -255,7 +255,6 @@ public final class LeaseTable {
         boolean counts = end.countsAsAttempt;
         if (!counts) {
             delivery.failuresNotCountedAsAttempts++;
-            delivery.queue.poisonMessageDetector.onUncountedDeliveryFailure(delivery);
             counts = delivery.failuresNotCountedAsAttempts >= UNCOUNTED_DELIVERY_FAILURES_MAX;
         }
         if (counts) {
@@ -297,7 +296,11 @@ public final class LeaseTable {
     private void requeue(UnackedRange delivery) {
         endLease(delivery, UnackedRange.State.AWAITING_RETRY);
         delivery.resendCount = 0;
-        delivery.queue.redeliverable.put(delivery.offset, delivery);
+        if (PoisonMessageDetector.isSuspect(delivery)) {
+            delivery.queue.poisonMessageDetector.waitingSuspects.add(delivery);
+        } else {
+            delivery.queue.redeliverable.put(delivery.offset, delivery);
+        }
         delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblockMessageGroupOf(delivery.offset));
         listener.onRedeliverable(delivery);
     }
@@ -788,7 +791,7 @@ public final class LeaseTable {
             if (next < known.offset) {
                 track(new UnackedRange(queue, next, known.offset, lease));
             }
-            untrack(known);
+            remove(known);
             known.lease = lease;
             track(known);
             next = known.endOffset();
@@ -820,20 +823,16 @@ public final class LeaseTable {
         delivery.state = state;
     }
 
-    private void untrack(UnackedRange delivery) {
+    void remove(UnackedRange delivery) {
         addToConsumer(delivery, -delivery.count());
         if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
+            delivery.queue.poisonMessageDetector.waitingSuspects.remove(delivery);
         } else if (delivery.state == UnackedRange.State.EXPIRED) {
             delivery.queue.expired.remove(delivery.offset);
             reservedExpiredCount--;
         }
         index.remove(delivery);
-    }
-
-    void remove(UnackedRange delivery) {
-        untrack(delivery);
-        delivery.queue.poisonMessageDetector.removeSuspect(delivery);
     }
 
     void applyAndRecord(QueueDeliveryState queue, ProgressChange change) {

@@ -89,7 +89,7 @@ final class MessageExpiry {
             countTowardStep(remainingInStep);
         }
         boolean discard = environment.discardsExpired();
-        boolean retry = queue.redeliverable.containsKey(first);
+        boolean retry = queue.progress.lease(first).isPresent();
         // A message that waits for a retry already has its memory.
         int allowed = discard || retry ? remainingInStep : Math.min(remainingInStep, reservableCount(queue));
         if (allowed <= 0) {

@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.leases;
 
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
@@ -19,55 +19,40 @@ final class PoisonMessageDetector {
 
     /** The suspect with the most failed attempts is the likeliest cause, so it is tested while the others wait. */
     private static final Comparator<UnackedRange> BY_SUSPICION = Comparator.comparingInt(
-                    (UnackedRange delivery) -> delivery.lease.attempt())
-            .thenComparing(delivery -> -delivery.offset);
+                    (UnackedRange delivery) -> -delivery.lease.attempt())
+            .thenComparingLong(delivery -> delivery.offset);
 
     private final ConsumerCrashTracker consumerCrashTracker;
-    private final Set<UnackedRange> suspects = new HashSet<>();
+    /** The suspects that wait for redelivery. A suspect must be removed before its lease changes. */
+    final Set<UnackedRange> waitingSuspects = new TreeSet<>(BY_SUSPICION);
 
     PoisonMessageDetector(ConsumerCrashTracker consumerCrashTracker) {
         this.consumerCrashTracker = consumerCrashTracker;
     }
 
-    private static boolean isSuspect(UnackedRange delivery) {
+    static boolean isSuspect(UnackedRange delivery) {
         return delivery.failuresNotCountedAsAttempts >= SUSPECT_FAILURES_MIN;
-    }
-
-    void onUncountedDeliveryFailure(UnackedRange delivery) {
-        if (isSuspect(delivery)) {
-            suspects.add(delivery);
-        }
-    }
-
-    void removeSuspect(UnackedRange delivery) {
-        if (isSuspect(delivery)) {
-            suspects.remove(delivery);
-        }
     }
 
     /** Empty if there is no suspect to redeliver, or if the consumer is still being tested with another one. */
     Optional<UnackedRange> nextSuspect(String clientId, LongPredicate wanted) {
-        if (suspects.isEmpty() || consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
+        if (waitingSuspects.isEmpty() || consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
             return Optional.empty();
         }
-        return suspects.stream()
-                .filter(delivery -> delivery.state == UnackedRange.State.AWAITING_RETRY && wanted.test(delivery.offset))
-                .max(BY_SUSPICION);
+        return waitingSuspects.stream()
+                .filter(delivery -> wanted.test(delivery.offset))
+                .findFirst();
     }
 
     /**
      * Returns whether the message may be delivered to the consumer now. Only messages that are suspected of crashing
-     * consumers are restricted. Such a message must be the {@code chosen} one, and the consumer must have no other
-     * suspect. If it is allowed, the consumer is then watched for a crash.
-     *
-     * @param chosen the suspected message that {@link #nextSuspect} selected for this consumer
+     * consumers are restricted. The consumer must have no other suspect, and is then watched for a crash.
      */
-    boolean mayDeliver(UnackedRange delivery, String clientId, Optional<UnackedRange> chosen) {
+    boolean mayDeliver(UnackedRange delivery, String clientId) {
         if (!isSuspect(delivery)) {
             return true;
         }
-        if (chosen.filter(delivery::equals).isEmpty()
-                || consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
+        if (consumerCrashTracker.isTestingSuspectedPoisonMessage(clientId)) {
             return false;
         }
         consumerCrashTracker.startPoisonMessageTest(clientId, delivery);

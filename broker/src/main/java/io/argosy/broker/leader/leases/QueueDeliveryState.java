@@ -22,6 +22,7 @@ public final class QueueDeliveryState {
     /** By {@link UnackedRange#lastOffset}. */
     final NavigableMap<Long, UnackedRange> deliveries = new TreeMap<>();
 
+    /** The messages that wait for redelivery, except {@link PoisonMessageDetector#waitingSuspects}. */
     final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
     /** The leases of the messages in the state {@link UnackedRange.State#EXPIRED}. */
     final NavigableMap<Long, Lease> expired = new TreeMap<>();
@@ -115,6 +116,8 @@ public final class QueueDeliveryState {
     boolean hasMessages() {
         return fifoScheduler
                 .map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
-                .orElseGet(() -> !redeliverable.isEmpty() || progress.nextOffset() < endOffset);
+                .orElseGet(() -> !redeliverable.isEmpty()
+                        || !poisonMessageDetector.waitingSuspects.isEmpty()
+                        || progress.nextOffset() < endOffset);
     }
 }

@@ -312,6 +312,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             return false;
         }
         FilterMatchOffsets matches = filters.matchesOf(queue, filter);
+        matches.expectsMatches |= !matches.scanning;
         return matches.scanning && matches.expectsMatches;
     }
 
@@ -396,15 +397,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void redeliverBackoffProbeMessage(
             QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
         for (Map<Long, UnackedRange> part : List.of(
-                queue.redeliverable.tailMap(queue.lastRedeliveredBackoffProbeOffset, false),
-                queue.redeliverable.headMap(queue.lastRedeliveredBackoffProbeOffset, true))) {
+                queue.deliveries.tailMap(queue.lastRedeliveredBackoffProbeOffset, false),
+                queue.deliveries.headMap(queue.lastRedeliveredBackoffProbeOffset, true))) {
             for (UnackedRange delivery : List.copyOf(part.values())) {
                 if (expiry.isQueueBlocked()) {
                     return;
                 }
-                if (wanted.test(delivery.offset)
+                if (delivery.state == UnackedRange.State.AWAITING_RETRY
+                        && wanted.test(delivery.offset)
                         && expiry.admit(queue, delivery.offset)
-                        && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, Optional.of(delivery))) {
+                        && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId)) {
                     queue.lastRedeliveredBackoffProbeOffset = delivery.offset;
                     grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
                     return;
@@ -413,17 +415,29 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
+    /** Redelivers at most one suspected poison message, and then the other waiting messages, lowest offset first. */
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
-        Optional<UnackedRange> suspect = queue.poisonMessageDetector.nextSuspect(request.clientId, wanted);
+        redeliverSuspect(queue, wanted, request, batch);
         for (Map.Entry<Long, UnackedRange> next = queue.redeliverable.firstEntry();
                 next != null && batch.messageCount() < request.messagesMax && !expiry.isQueueBlocked();
                 next = queue.redeliverable.higherEntry(next.getKey())) {
             UnackedRange delivery = next.getValue();
-            if (wanted.test(delivery.offset)
-                    && expiry.admit(queue, delivery.offset)
-                    && queue.poisonMessageDetector.mayDeliver(delivery, request.clientId, suspect)) {
+            if (wanted.test(delivery.offset) && expiry.admit(queue, delivery.offset)) {
                 grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
+            }
+        }
+    }
+
+    private void redeliverSuspect(
+            QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
+        PoisonMessageDetector detector = queue.poisonMessageDetector;
+        for (Optional<UnackedRange> next = detector.nextSuspect(request.clientId, wanted);
+                next.isPresent() && !expiry.isQueueBlocked();
+                next = detector.nextSuspect(request.clientId, wanted)) {
+            UnackedRange suspect = next.get();
+            if (expiry.admit(queue, suspect.offset) && detector.mayDeliver(suspect, request.clientId)) {
+                grantLease(queue, suspect.offset, 1, suspect.lease.attempt() + 1, request, batch);
+                return;
             }
         }
     }
@@ -509,7 +523,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                         || expired
                         || (known.isEmpty() && remainingUnackedCapacity(redelivery) <= 0)
                         || (known.isPresent()
-                                && !queue.poisonMessageDetector.mayDeliver(known.get(), request.clientId, known))) {
+                                && !queue.poisonMessageDetector.mayDeliver(known.get(), request.clientId))) {
                     break;
                 }
                 groups.onDelivered(next.get(), offset);
@@ -639,7 +653,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         long first = from;
         for (UnackedRange delivery : leases.findAll(queue, from, to)) {
             long offset = delivery.offset;
-            if (queue.redeliverable.containsKey(offset)) {
+            if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
                 leases.remove(delivery);
                 environment.onUnmatchedRedeliverySkipped(queue.key.queueId(), offset);
             } else {

@@ -133,6 +133,28 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
         store(1, "b", 1, NO_TTL);
 
         assertThat(bodies(receive(2, "a || b").messages())).isEqualTo("ba");
+
+        store(2, "b", 1, NO_TTL);
+        assertThat(bodies(receive(1, "a || b").messages()))
+                .as("after a scan of this level that found nothing")
+                .isEqualTo("b");
+    }
+
+    @Test
+    void expiredPoisonSuspectsDoNotDelayTheNextSuspect() {
+        createTopic(TopicType.NORMAL);
+        store(0, "x", 3, 10);
+        store(0, "a", 2, NO_TTL);
+        for (int crash = 0; crash < 2; crash++) {
+            assertThat(bodies(receive(true).messages())).isEqualTo("xxxaa");
+            disconnectListeners.forEach(listener -> listener.accept("c"));
+            clientGoneListeners.forEach(listener -> listener.accept("c"));
+            loop.runUntilIdle();
+            advanceTime(6);
+        }
+
+        assertThat(bodies(receive(true).messages())).isEqualTo("a");
+        assertThat(bodies(deadLetters())).isEqualTo("xxx");
     }
 
     @Test

@@ -21,6 +21,7 @@ class RangeLeasesTest extends SubscriptionFixture {
     private final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
     private final SubscriptionDispatcher subscription = subscription(false, memory);
     private final LeaseTable leases = subscription.leases;
+    private int expiryChecks;
 
     @BeforeEach
     void deliverAll() {
@@ -85,6 +86,28 @@ class RangeLeasesTest extends SubscriptionFixture {
         assertThat(receive(2).ranges())
                 .flatMap(range -> offsets(range.firstOffset(), range.count()))
                 .containsExactlyElementsOf(unacked);
+    }
+
+    @Test
+    void receiveDoesNotVisitThePoisonSuspectsThatKeepWaiting() {
+        leases.expire(LEASE_END_MILLIS);
+        receive(2);
+        leases.expire(LEASE_END_MILLIS);
+        expiryChecks = 0;
+
+        for (long offset = 0; offset < MESSAGES; offset++) {
+            assertThat(receive(3 + offset).messageCount()).isOne();
+            assertThat(leases.ackRange(handle(offset, 3 + offset), 1, 0)).isTrue();
+        }
+
+        assertThat(expiryChecks).isLessThan(10 * MESSAGES);
+    }
+
+    /** Called for every message that a receive considers for redelivery. */
+    @Override
+    public boolean hasExpiringMessages() {
+        expiryChecks++;
+        return false;
     }
 
     private static Set<Long> offsets(long first, int count) {
