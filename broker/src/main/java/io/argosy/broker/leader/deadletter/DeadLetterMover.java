@@ -37,8 +37,11 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -59,6 +62,18 @@ public final class DeadLetterMover {
 
     /** The maximum number of concurrent moves. Each keeps a message of up to 4 MiB in memory. */
     private static final int IN_FLIGHT_MAX = 8;
+
+    /** The properties that describe a move. Values from an earlier move, or from a producer, are removed. */
+    static final Set<String> REPLACED_PROPERTIES = Set.of(
+            REASON,
+            ATTEMPTS,
+            FAILURE,
+            FAILURE_KIND,
+            ORIGIN_TOPIC,
+            ORIGIN_MESSAGE_ID,
+            ORIGIN_QUEUE,
+            ORIGIN_OFFSET,
+            DeadLetterProperties.RETRY_TOPIC);
 
     private static final String LEADER_CHANGED_TEXT = "the leader changed";
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -363,40 +378,31 @@ public final class DeadLetterMover {
     }
 
     private ConditionalEnqueue deadLetterCommand(MoveRequest move, TopicView deadLetters, EditableMessage deadLetter) {
-        markDeadLettered(deadLetter, deadLetters, move.queue, move.offset, move.lease, move.reason);
-        return enqueueCommand(move, deadLetters, 0, deadLetter);
-    }
-
-    /** Addresses a message to the dead-letter queue, and records its origin and why it is moved. */
-    void markDeadLettered(
-            EditableMessage deadLetter,
-            TopicView deadLetters,
-            GroupQueueKey queue,
-            long offset,
-            Lease lease,
-            String reason) {
         // Prefer the topic's full name from the broker's metadata. The message itself has the name that its producer
         // used, which may lack the namespace.
         String topic =
-                leases.topics().topic(queue.topicId()).map(TopicView::name).orElseGet(deadLetter::topic);
+                leases.topics().topic(move.queue.topicId()).map(TopicView::name).orElseGet(deadLetter::topic);
+        REPLACED_PROPERTIES.forEach(deadLetter::removeProperty);
+        sharedProperties(topic, move.queue, move.lease, move.reason).forEach(deadLetter::putProperty);
         deadLetter
-                .putProperty(REASON, reason)
-                .putProperty(ATTEMPTS, Integer.toString(lease.attempt()))
-                .putProperty(ORIGIN_TOPIC, topic)
                 .putProperty(ORIGIN_MESSAGE_ID, deadLetter.id())
-                .putProperty(ORIGIN_QUEUE, Integer.toString(queue.queueId()))
-                .putProperty(ORIGIN_OFFSET, Long.toString(offset))
-                .removeProperty(DeadLetterProperties.RETRY_TOPIC);
-        String failure = lease.failure();
-        if (failure.isEmpty()) {
-            // Remove any failure reason that is left over from an earlier move to a dead-letter queue.
-            deadLetter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
-        } else {
-            deadLetter
-                    .putProperty(FAILURE, failure)
-                    .putProperty(FAILURE_KIND, ConsumerFailureText.failureKindOf(failure));
+                .putProperty(ORIGIN_OFFSET, Long.toString(move.offset))
+                .markDeadLettered(deadLetters.name(), topic);
+        return enqueueCommand(move, deadLetters, 0, deadLetter);
+    }
+
+    /** Returns the dead-letter properties that are the same for all messages of a lease. */
+    static Map<String, String> sharedProperties(String topic, GroupQueueKey queue, Lease lease, String reason) {
+        Map<String, String> properties = new LinkedHashMap<>();
+        properties.put(REASON, reason);
+        properties.put(ATTEMPTS, Integer.toString(lease.attempt()));
+        properties.put(ORIGIN_TOPIC, topic);
+        properties.put(ORIGIN_QUEUE, Integer.toString(queue.queueId()));
+        if (!lease.failure().isEmpty()) {
+            properties.put(FAILURE, lease.failure());
+            properties.put(FAILURE_KIND, ConsumerFailureText.failureKindOf(lease.failure()));
         }
-        deadLetter.markDeadLettered(deadLetters.name(), topic);
+        return properties;
     }
 
     private ConditionalEnqueue enqueueCommand(MoveRequest move, TopicView to, int queueId, EditableMessage message) {

@@ -5,29 +5,25 @@ import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.leader.leases.LeaseTable;
 import io.argosy.broker.leader.publish.WriteGate;
-import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ConditionalEnqueue.LeasedMessage;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.LeaseRanges.Range;
+import io.argosy.broker.state.message.DeadLetterSplicer;
+import io.argosy.broker.state.message.DeadLetterSplicer.Copy;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.ResourceNames;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +49,6 @@ public final class ExpiredMessageMover {
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private record Source(ActiveSubscription active, int queueId) {}
-
-    private record Copy(LeasedMessage original, ByteBuffer bytes, int tagHash) {}
 
     private final DeadLetterMover deadLetters;
     private final LeaseContext context;
@@ -93,13 +87,13 @@ public final class ExpiredMessageMover {
     private void startBatches() {
         while (batchesInFlight < BATCHES_IN_FLIGHT_MAX && !waiting.isEmpty()) {
             Source source = waiting.removeFirst();
-            NavigableMap<Long, Lease> reserved = source.active.subscription.leases.reservedExpired(source.queueId);
+            List<Range> reserved = source.active.subscription.leases.reservedExpired(source.queueId, BATCH_OFFSETS_MAX);
             if (source.active.closed() || reserved.isEmpty()) {
                 sources.remove(source);
                 source.active.wake(); // Retention or an operator may have removed the messages that blocked delivery.
             } else {
                 batchesInFlight++;
-                new Batch(source, new TreeMap<>(reserved.headMap(reserved.firstKey() + BATCH_OFFSETS_MAX))).start();
+                new Batch(source, reserved).start();
             }
         }
     }
@@ -121,29 +115,31 @@ public final class ExpiredMessageMover {
         private final Source source;
         private final GroupQueueKey queue;
         private final String dlqName;
-        private final NavigableMap<Long, Lease> leases;
+        private final List<Range> leases;
+        private final long firstOffset;
         /** The messages that were lost in a damaged backup, and have no content to move. */
         private final Set<Long> lostOffsets = new HashSet<>();
 
-        Batch(Source source, NavigableMap<Long, Lease> leases) {
+        Batch(Source source, List<Range> leases) {
             this.source = source;
             this.queue = new GroupQueueKey(source.active.key.group(), source.active.key.topicId(), source.queueId);
             this.dlqName = ResourceNames.DEAD_LETTER_PREFIX + queue.group();
             this.leases = leases;
+            this.firstOffset = leases.get(0).first();
         }
 
         void start() {
             // The log entry refers to the leases, so they must be committed first.
             CompletableFuture<Outcome<?>> leased = new CompletableFuture<>();
             context.replicator().onCommit(leased::complete);
-            int span = (int) (leases.lastKey() - leases.firstKey() + 1);
+            int span = (int) (leases.get(leases.size() - 1).end() - firstOffset);
             CompletableFuture<Void> unused = leased.thenAccept(ExpiredMessageMover::requireDone)
                     .thenCompose(done -> context.topics().topic(dlqName).isPresent()
                             ? CompletableFuture.<Void>completedFuture(null)
                             : propose(deadLetters.creationCommand(dlqName)))
                     .thenComposeAsync(
                             done -> context.queueMessages()
-                                    .read(queue.topicId(), queue.queueId(), leases.firstKey(), span, BATCH_BYTES_MAX),
+                                    .read(queue.topicId(), queue.queueId(), firstOffset, span, BATCH_BYTES_MAX),
                             context.workers())
                     .thenComposeAsync(this::move, context.workers())
                     .whenComplete((done, failure) -> context.loop().execute(() -> finish(failure)));
@@ -158,18 +154,31 @@ public final class ExpiredMessageMover {
                 throw new IllegalStateException(reason);
             });
             List<Copy> copies = new ArrayList<>();
+            List<LeasedMessage> originals = new ArrayList<>();
             int bytes = 0;
+            int rangeIndex = 0;
+            Lease lease = leases.get(0).lease();
+            DeadLetterSplicer splicer = splicer(lease);
             for (StoredMessage message : messages) {
-                Lease lease = leases.get(message.offset());
+                long offset = message.offset();
+                while (rangeIndex < leases.size() && leases.get(rangeIndex).end() <= offset) {
+                    rangeIndex++;
+                }
                 if (message.isLost()) {
-                    lostOffsets.add(message.offset());
-                } else if (lease != null) {
-                    Copy copy = copy(message, lease, dlq);
-                    if (!copies.isEmpty() && bytes + copy.bytes.remaining() > BATCH_BYTES_MAX) {
+                    lostOffsets.add(offset);
+                } else if (rangeIndex < leases.size() && leases.get(rangeIndex).first() <= offset) {
+                    if (!lease.equals(leases.get(rangeIndex).lease())) {
+                        lease = leases.get(rangeIndex).lease();
+                        splicer = splicer(lease);
+                    }
+                    Copy copy = splicer.copy(message.bytes(), offset);
+                    if (!copies.isEmpty() && bytes + copy.bytes().remaining() > BATCH_BYTES_MAX) {
                         break;
                     }
                     copies.add(copy);
-                    bytes += copy.bytes.remaining();
+                    originals.add(new LeasedMessage(
+                            queue.group(), queue.topicId(), queue.queueId(), offset, lease.receiptNonce()));
+                    bytes += copy.bytes().remaining();
                 }
             }
             if (copies.isEmpty()) {
@@ -178,9 +187,8 @@ public final class ExpiredMessageMover {
             long nowMillis = context.clock().millis();
             var batch = new PublishBatch.Builder(
                     dlq.topicId(), 0, nowMillis, PublishBatch.ClientHash.NONE, copies.size(), bytes);
-            copies.forEach(copy -> batch.add(copy.bytes, 0, copy.bytes.remaining(), copy.tagHash));
-            var cause = new ConditionalEnqueue.Expired(
-                    copies.stream().map(Copy::original).toList());
+            copies.forEach(copy -> batch.add(copy.bytes(), 0, copy.bytes().remaining(), copy.tagHash()));
+            var cause = new ConditionalEnqueue.Expired(originals);
             int writtenBytes = bytes;
             return propose(new ConditionalEnqueue(nowMillis, cause, batch.build()))
                     .thenCompose(done -> {
@@ -190,19 +198,16 @@ public final class ExpiredMessageMover {
                     });
         }
 
-        private Copy copy(StoredMessage stored, Lease lease, TopicView dlq) {
-            EditableMessage message;
-            try {
-                message = EditableMessage.parse(stored.bytes());
-            } catch (IOException e) {
-                throw new UncheckedIOException("the message at offset " + stored.offset() + " cannot be read", e);
-            }
-            deadLetters.markDeadLettered(message, dlq, queue, stored.offset(), lease, REASON);
-            return new Copy(
-                    new LeasedMessage(
-                            queue.group(), queue.topicId(), queue.queueId(), stored.offset(), lease.receiptNonce()),
-                    message.serialize(),
-                    message.tag().isEmpty() ? 0 : BytesHash.ofTag(message.tag()));
+        private DeadLetterSplicer splicer(Lease lease) {
+            String topic = context.topics()
+                    .topic(queue.topicId())
+                    .orElseThrow(() -> new IllegalStateException("the topic was deleted"))
+                    .name();
+            return new DeadLetterSplicer(
+                    dlqName,
+                    topic,
+                    DeadLetterMover.sharedProperties(topic, queue, lease, REASON),
+                    DeadLetterMover.REPLACED_PROPERTIES);
         }
 
         private void finish(@Nullable Throwable failure) {
@@ -221,7 +226,7 @@ public final class ExpiredMessageMover {
                         queue.group(),
                         queue.topicId(),
                         queue.queueId(),
-                        leases.firstKey(),
+                        firstOffset,
                         failure);
             }
             context.loop().scheduleAt(nowNanos + RETRY_NANOS, () -> enqueue(source));
@@ -236,20 +241,26 @@ public final class ExpiredMessageMover {
         private boolean updateLeases() {
             LeaseTable table = source.active.subscription.leases;
             int queueId = queue.queueId();
-            Set<Long> reserved = table.reservedExpired(queueId).keySet();
             // An operator can change the setting to get past messages that cannot be moved.
             boolean discard = context.groupTable().settings(queue.group()).discardsExpired();
-            for (long offset : leases.keySet()) {
-                if (context.groupTable().isAcked(queue, offset)) {
-                    table.onDlqMoveCompleted(queueId, offset);
-                } else if ((discard || lostOffsets.contains(offset)) && reserved.contains(offset)) {
-                    table.discardExpired(queueId, offset, 1);
+            for (Range range : leases) {
+                long from = range.first();
+                while (from < range.end()) {
+                    long unacked = Math.min(range.end(), context.groupTable().nextUnacked(queue, from));
+                    if (from < unacked) {
+                        table.onRangeMoved(queueId, from, unacked);
+                    } else if ((discard || lostOffsets.contains(from)) && table.isReservedExpired(queueId, from)) {
+                        table.discardExpired(queueId, from, 1);
+                    }
+                    from = Math.max(unacked, from + 1);
                 }
             }
-            if (reserved.contains(leases.firstKey())) {
+            if (table.isReservedExpired(queueId, firstOffset)) {
                 table.dropBelow(queueId, context.queueMessages().minOffset(queue.topicId(), queueId));
             }
-            return !reserved.containsAll(leases.keySet());
+            return leases.stream()
+                    .flatMapToLong(Range::offsets)
+                    .anyMatch(offset -> !table.isReservedExpired(queueId, offset));
         }
     }
 }

@@ -37,6 +37,7 @@ final class LeaseIndex {
     private final Map<Long, Set<UnackedRange>> rangesByReceiveAttempt = new HashMap<>();
     private final Map<String, Integer> autoRenewLeaseCountsByClient = new HashMap<>();
     private int count;
+    private int reservedExpiredCount;
 
     LeaseIndex(LeaderMemoryBudget memory) {
         this.memory = new MemoryCharge(memory.accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES));
@@ -44,13 +45,17 @@ final class LeaseIndex {
     }
 
     void add(UnackedRange delivery) {
-        addToCounts(delivery.lease, delivery.count());
+        addToCounts(delivery, delivery.count());
         insert(delivery);
     }
 
     private void insert(UnackedRange delivery) {
         delivery.queue.deliveries.put(delivery.lastOffset, delivery);
-        activeLeases.add(delivery);
+        if (delivery.state == UnackedRange.State.EXPIRED) {
+            delivery.queue.expired.put(delivery.lastOffset, delivery);
+        } else {
+            activeLeases.add(delivery);
+        }
         if (delivery.lease.receiveAttemptHash() != 0) {
             rangesByReceiveAttempt
                     .computeIfAbsent(delivery.lease.receiveAttemptHash(), key -> new TreeSet<>(BY_EXPIRY))
@@ -61,9 +66,13 @@ final class LeaseIndex {
     /** Must be called before the range's lease is replaced, because the index is keyed by its fields. */
     void remove(UnackedRange delivery) {
         Lease lease = delivery.lease;
-        addToCounts(lease, -delivery.count());
+        addToCounts(delivery, -delivery.count());
         delivery.queue.deliveries.remove(delivery.lastOffset);
-        activeLeases.remove(delivery);
+        if (delivery.state == UnackedRange.State.EXPIRED) {
+            delivery.queue.expired.remove(delivery.lastOffset);
+        } else {
+            activeLeases.remove(delivery);
+        }
         if (lease.receiveAttemptHash() != 0) {
             rangesByReceiveAttempt.computeIfPresent(lease.receiveAttemptHash(), (key, known) -> {
                 known.remove(delivery);
@@ -74,11 +83,27 @@ final class LeaseIndex {
 
     /** Removes the first messages of a range, but not all of them. This changes no key. */
     void removeFirst(UnackedRange delivery, int messages) {
-        addToCounts(delivery.lease, -messages);
+        addToCounts(delivery, -messages);
         delivery.offset += messages;
     }
 
-    private void addToCounts(Lease lease, int messages) {
+    /** Moves a range that no consumer holds to the state {@link UnackedRange.State#EXPIRED}. */
+    void reserveExpired(UnackedRange range) {
+        remove(range);
+        range.state = UnackedRange.State.EXPIRED;
+        add(range);
+    }
+
+    int reservedExpiredCount() {
+        return reservedExpiredCount;
+    }
+
+    private void addToCounts(UnackedRange range, int messages) {
+        if (range.state == UnackedRange.State.EXPIRED) {
+            reservedExpiredCount += messages;
+            range.queue.expiredCount += messages;
+        }
+        Lease lease = range.lease;
         count += messages;
         memory.charge((long) messages * LeaseTable.BYTES_PER_LEASE);
         failureTextMemory.charge((long) messages * failureTextBytes(lease));

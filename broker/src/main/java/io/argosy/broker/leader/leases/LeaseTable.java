@@ -8,11 +8,9 @@ import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -102,7 +100,6 @@ public final class LeaseTable {
     private final Map<Integer, QueueDeliveryState> queues = new HashMap<>();
 
     private boolean closed;
-    private int reservedExpiredCount;
     private long lowestValidReceiptHandleNonce;
     /** The last observed difference between the wall clock and the monotonic clock. */
     private OptionalLong wallToMonotonicClockOffset = OptionalLong.empty();
@@ -699,10 +696,15 @@ public final class LeaseTable {
      * the commit of a log entry that acknowledges the message, such as a move into or out of the dead-letter queue.
      */
     public void onDlqMoveCompleted(int queueId, long offset) {
+        onRangeMoved(queueId, offset, offset + 1);
+    }
+
+    /** Like {@link #onDlqMoveCompleted(int, long)}, for the messages in [first, end). */
+    public void onRangeMoved(int queueId, long first, long end) {
         QueueDeliveryState queue = queue(queueId);
-        find(queueId, offset).ifPresent(delivery -> {
+        index.rangesWithin(queue, first, end).forEach(delivery -> {
             remove(delivery);
-            apply(queue, new ProgressChange.Acked(offset, 1));
+            apply(queue, new ProgressChange.Acked(delivery.offset, delivery.count()));
         });
         listener.onQueueMayHaveMessages(queue);
     }
@@ -750,21 +752,26 @@ public final class LeaseTable {
                 .map(last -> last.asReleased(true, nowMillis))
                 .orElseGet(() -> new Lease(0, nowMillis, 0, "", 0, false));
         lease(queue, first, count, lease);
-        for (UnackedRange message : findAll(queue, first, first + count)) {
-            endLease(message, UnackedRange.State.EXPIRED);
-            queue.expired.put(message.offset, lease);
-        }
-        reservedExpiredCount += count;
+        index.rangesWithin(queue, first, first + count).forEach(index::reserveExpired);
         queue.fifoScheduler.ifPresent(groups -> groups.onAcked(first, first + count));
     }
 
-    /** Returns a view of the leases of the expired messages that await {@link #onDlqMoveCompleted}, by offset. */
-    public NavigableMap<Long, Lease> reservedExpired(int queueId) {
-        return Collections.unmodifiableNavigableMap(queue(queueId).expired);
+    /** Returns the oldest expired messages that await {@link #onRangeMoved}, within {@code spanMax} offsets. */
+    public List<LeaseRanges.Range> reservedExpired(int queueId, int spanMax) {
+        Collection<UnackedRange> ranges = queue(queueId).expired.values();
+        long end = ranges.isEmpty() ? 0 : ranges.iterator().next().offset + spanMax;
+        return ranges.stream()
+                .takeWhile(range -> range.offset < end)
+                .map(range -> new LeaseRanges.Range(range.offset, Math.min(end, range.endOffset()), range.lease))
+                .toList();
+    }
+
+    public boolean isReservedExpired(int queueId, long offset) {
+        return queue(queueId).isReservedExpired(offset);
     }
 
     int reservedExpiredCount() {
-        return reservedExpiredCount;
+        return index.reservedExpiredCount();
     }
 
     // ---- state changes ----
@@ -828,9 +835,6 @@ public final class LeaseTable {
         if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
             delivery.queue.poisonMessageDetector.waitingSuspects.remove(delivery);
-        } else if (delivery.state == UnackedRange.State.EXPIRED) {
-            delivery.queue.expired.remove(delivery.offset);
-            reservedExpiredCount--;
         }
         index.remove(delivery);
     }

@@ -113,7 +113,7 @@ final class MessageExpiry {
 
     private int reservableCount(QueueDeliveryState queue) {
         int max = leases.isFull() ? SubscriptionDispatcher.GUARANTEED_IN_FLIGHT_MESSAGES : RESERVED_MAX;
-        return Math.min(max - leases.reservedExpiredCount(), RESERVED_PER_QUEUE_MAX - queue.expired.size());
+        return Math.min(max - leases.reservedExpiredCount(), RESERVED_PER_QUEUE_MAX - queue.expiredCount);
     }
 
     private void countTowardStep(int messages) {

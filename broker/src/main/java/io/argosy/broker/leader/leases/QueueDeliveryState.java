@@ -2,7 +2,6 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +23,10 @@ public final class QueueDeliveryState {
 
     /** The messages that wait for redelivery, except {@link PoisonMessageDetector#waitingSuspects}. */
     final NavigableMap<Long, UnackedRange> redeliverable = new TreeMap<>();
-    /** The leases of the messages in the state {@link UnackedRange.State#EXPIRED}. */
-    final NavigableMap<Long, Lease> expired = new TreeMap<>();
+    /** The part of {@link #deliveries} in the state {@link UnackedRange.State#EXPIRED}. */
+    final NavigableMap<Long, UnackedRange> expired = new TreeMap<>();
+    /** The number of messages in {@link #expired}. */
+    int expiredCount;
 
     /** The offset that was last redelivered as a probe of {@link FailingConsumerBackoff}. */
     long lastRedeliveredBackoffProbeOffset = -1;
@@ -71,9 +72,7 @@ public final class QueueDeliveryState {
         this.fifoScheduler = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
                         progress.baseOffset(),
-                        offset -> progress.isAcked(offset)
-                                || isDeferredByFilters(offset)
-                                || (!expired.isEmpty() && expired.containsKey(offset)),
+                        offset -> progress.isAcked(offset) || isDeferredByFilters(offset) || isReservedExpired(offset),
                         groupBytes))
                 : Optional.empty();
     }
@@ -82,6 +81,11 @@ public final class QueueDeliveryState {
     Optional<UnackedRange> firstDelivery(long from, long end) {
         Map.Entry<Long, UnackedRange> entry = from < end ? deliveries.ceilingEntry(from) : null;
         return entry == null || entry.getValue().offset >= end ? Optional.empty() : Optional.of(entry.getValue());
+    }
+
+    boolean isReservedExpired(long offset) {
+        Map.Entry<Long, UnackedRange> entry = expired.isEmpty() ? null : expired.ceilingEntry(offset);
+        return entry != null && entry.getValue().offset <= offset;
     }
 
     /** A deferred message matches no connected consumer's filter, and does not block its message group. */

@@ -7,7 +7,7 @@ import io.argosy.broker.state.group.Lease;
  * documentation lists the state transitions. Used on the event loop only.
  *
  * <p>A range is split when its messages begin to differ, and ranges are never joined. Failures are handled one message
- * at a time, so a range that is not {@code IN_FLIGHT}, or is a suspected poison message, has exactly one message.
+ * at a time, so a range that has failed, or is a suspected poison message, has exactly one message.
  */
 final class UnackedRange {
 
@@ -64,6 +64,7 @@ final class UnackedRange {
     /** Moves the messages below the offset to a new range with the same state, and returns that range. */
     UnackedRange splitBelow(long end) {
         UnackedRange lower = new UnackedRange(queue, offset, end, lease);
+        lower.state = state;
         lower.failureKind = failureKind;
         lower.maybeUndelivered = maybeUndelivered;
         lower.leasedAtNanos = leasedAtNanos;

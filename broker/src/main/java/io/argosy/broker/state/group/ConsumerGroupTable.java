@@ -354,10 +354,36 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return queue.isPresent();
     }
 
-    /** Like {@link #ackLeasedMessage}, and counts the message as dead-lettered because its time to live has ended. */
-    public synchronized boolean ackExpiredMessage(LeasedMessage expired) {
-        findQueueHoldingLease(expired).ifPresent(queue -> queue.progress.countExpired(new ExpiredCounts(1, 0)));
-        return ackLeasedMessage(expired);
+    /**
+     * Like {@link #ackLeasedMessage} for the first message and the consecutive ones that share its lease. Counts them as
+     * dead-lettered because their time to live has ended.
+     *
+     * @return the number of acknowledged messages; 0 if the first message's lease has changed
+     */
+    public synchronized int ackExpiredMessages(List<LeasedMessage> expired) {
+        LeasedMessage first = expired.get(0);
+        Group group = groups.get(first.group());
+        AppliedQueue queue = findQueueHoldingLease(first).orElse(null);
+        if (group == null || queue == null) {
+            return 0;
+        }
+        long countMax = Math.min(expired.size(), queue.progress.endOfLease(first.offset()) - first.offset());
+        int count = 1;
+        while (count < countMax
+                && expired.get(count)
+                        .equals(new LeasedMessage(
+                                first.group(),
+                                first.topicId(),
+                                first.queueId(),
+                                first.offset() + count,
+                                first.nonce()))) {
+            count++;
+        }
+        queue.progress.countExpired(new ExpiredCounts(count, 0));
+        queue.apply(new ProgressChange.Acked(first.offset(), count));
+        group.progressChangeCount += count;
+        dirtyQueues.add(queue);
+        return count;
     }
 
     @Override
@@ -371,10 +397,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return counts;
     }
 
-    public synchronized boolean isAcked(GroupQueueKey queue, long offset) {
+    /** Returns the lowest unacknowledged offset at or above the given one. */
+    public synchronized long nextUnacked(GroupQueueKey queue, long from) {
         return findQueue(queue)
-                .filter(applied -> applied.progress.isAcked(offset))
-                .isPresent();
+                .map(applied -> applied.progress.nextUnacked(from))
+                .orElse(from);
     }
 
     /** Returns whether {@link #ackLeasedMessage} would succeed. */

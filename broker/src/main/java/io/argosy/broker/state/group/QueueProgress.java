@@ -101,6 +101,11 @@ public final class QueueProgress {
         return leases.rangeAt(offset).map(LeaseRanges.Range::lease);
     }
 
+    /** Returns an offset up to which the messages share the lease of the given one, which must have a lease. */
+    long endOfLease(long offset) {
+        return leases.rangeAt(offset).orElseThrow().end();
+    }
+
     public boolean hasLeases() {
         return !leases.isEmpty();
     }

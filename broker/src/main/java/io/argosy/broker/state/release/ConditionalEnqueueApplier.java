@@ -88,14 +88,18 @@ public record ConditionalEnqueueApplier(
         }
         if (release.cause() instanceof ConditionalEnqueue.Expired expired) {
             int first = 0;
-            for (int i = 0; i <= batch.count(); i++) {
-                if (i == batch.count()
-                        || !groupTable.ackExpiredMessage(expired.originals().get(i))) {
+            int i = 0;
+            while (i <= batch.count()) {
+                int acked = i == batch.count()
+                        ? 0
+                        : groupTable.ackExpiredMessages(expired.originals().subList(i, batch.count()));
+                if (acked == 0) {
                     if (first < i) {
                         append(topic.get(), batch, first, i - first, MessageTtls.NONE, entry, entryTimeMillis);
                     }
                     first = i + 1;
                 }
+                i += Math.max(1, acked);
             }
             return Outcome.DONE;
         }

@@ -297,6 +297,24 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
+    void reservedRangeThatExceedsOneEntryIsMovedOnceAndInOrder() {
+        createTopic(TopicType.NORMAL);
+        store(0, "x".repeat(200), 2000, 1);
+        advanceTime(1);
+
+        receive(true);
+        advanceTime(1);
+
+        assertThat(deadLetters())
+                .map(message -> Integer.parseInt(message.getUserPropertiesOrThrow("DLQ_ORIGIN_OFFSET")))
+                .hasSize(2000)
+                .isSorted()
+                .doesNotHaveDuplicates();
+        assertThat(memory.accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+                .isZero();
+    }
+
+    @Test
     void nothingIsDiscardedUntilTheClockIsChecked() {
         createTopic(TopicType.NORMAL);
         setDiscard(true);

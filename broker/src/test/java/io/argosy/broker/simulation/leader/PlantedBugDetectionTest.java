@@ -405,8 +405,8 @@ class PlantedBugDetectionTest {
                         Rule.FIFO_PROGRESS,
                         "a message group stays blocked after a message is dead-lettered",
                         "leader/leases/LeaseTable.java",
-                        "apply(queue, new ProgressChange.Acked(offset, 1));",
-                        "new ProgressChange.Acked(offset, 1).applyTo(queue.progress);",
+                        "apply(queue, new ProgressChange.Acked(delivery.offset, delivery.count()));",
+                        "new ProgressChange.Acked(delivery.offset, delivery.count()).applyTo(queue.progress);",
                         1),
                 new Fault(
                         Rule.MAX_ATTEMPTS,
