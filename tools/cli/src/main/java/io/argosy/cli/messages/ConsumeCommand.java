@@ -139,6 +139,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     public Integer call() {
         connection.namespace(namespace);
         filter.validate();
+        filter.wildcardWarning().ifPresent(connection::printNote);
         CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
         CommandFailure.throwUsageErrorIf(
                 group != null && (startPosition != null || queue != null),

@@ -5,6 +5,7 @@ import io.argosy.client.Filter;
 import io.argosy.proto.v1.FindMessagesRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Option;
 
@@ -34,6 +35,15 @@ final class MessageFilterOptions {
             throw CommandFailure.usage(
                     "--where and --tag cannot be combined; to test the tag in --where, use the property TAGS");
         }
+    }
+
+    /** Returns a warning if a tag looks like a pattern. It is not an error, because such tags are valid. */
+    Optional<String> wildcardWarning() {
+        return tags.stream()
+                .filter(tag -> !tag.strip().equals("*") && (tag.contains("*") || tag.contains("#")))
+                .findFirst()
+                .map(tag -> "warning: --tag has no wildcards, and a consumer group skips messages with other tags."
+                        + " For a pattern, use --where \"TAGS MATCHES '" + tag + "'\"");
     }
 
     String sql() {

@@ -84,6 +84,7 @@ final class MessageCommandsTest extends ClusterPerClass {
             run("consume routed " + mode + " --where", "TAGS MATCHES 'ord*'")
                     .assertFailed(CliExitCodes.REJECTED, "wildcard inside a word");
         }
+        assertThat(run("consume routed --until-end --tag orders.*.eu").err()).contains("TAGS MATCHES 'orders.*.eu'");
         run("consume routed --tag a --where", condition).assertFailed(CliExitCodes.USAGE, "cannot be combined");
     }
 

@@ -72,7 +72,8 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
                 : "queue " + receipt.queue().queueId();
         return "stored " + receipt.messageId() + " in " + queue
                 + (multiGroup ? " of broker group " + receipt.queue().group() : "") + " at offset "
-                + receipt.queueOffset() + ", by a majority of replicas";
+                + receipt.queueOffset() + ", by a majority of replicas"
+                + (message.id().isPresent() ? "; if the ID was sent before, this is the earlier message" : "");
     }
 
     /**

@@ -15,8 +15,8 @@ public final class SettingValueParser {
                 ? 0
                 : Durations.parse(text)
                         .filter(time -> !time.isZero())
-                        .orElseThrow(() -> CommandFailure.usage(
-                                "invalid --ttl '" + text + "': use a duration from 1ms to 366d, or 'none'"))
+                        .orElseThrow(() -> CommandFailure.usage("invalid --ttl '" + text
+                                + "': use a duration with a unit, from 1ms to 366d, or 'none'"))
                         .toMillis();
     }
 

@@ -64,7 +64,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .columnAndJson("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.withHideOrder(5))
             .columnAndJson("LAG", "lag", row -> row.queue.getLag())
             .json("levelAgeMillis", row -> row.levelAge().map(Duration::toMillis))
-            .column("OLDEST AT LEVEL", row -> row.levelAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
+            .column("OLDEST", row -> row.levelAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
             .columnAndJson(
                     "DELETED UNREAD",
                     "deletedUnread",
@@ -102,10 +102,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .columnAndJson("TOPIC", "topic", row -> row.member.getTopic())
             .json("brokerGroup", MemberRow::brokerGroup)
             .json("queueIds", row -> row.member.getQueueIdsList())
-            .column(
-                    "QUEUES",
-                    row -> row.brokerGroup + " " + row.member.getQueueIdsList(),
-                    ColumnLayout.PLAIN.wrapped());
+            .column("QUEUES", row -> row.brokerGroup + " " + row.member.getQueueIdsList(), ColumnLayout.HANDLE);
 
     private static final OutputFields<ExpiredCount> EXPIRED_FIELDS = new OutputFields<ExpiredCount>()
             .json("topic", ExpiredCount::getTopic)

@@ -114,7 +114,10 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     ColumnLayout.SPARSE.withHideOrder(4))
             .columnAndJson("TYPE", "type", Row::type)
             .json("ttlMillis", row -> row.millisIfSet(TopicInfo::getTtlMillis))
-            .column("TTL", row -> row.millisIfSet(TopicInfo::getTtlMillis).map(Durations::format), ColumnLayout.SPARSE)
+            .column(
+                    "TTL",
+                    row -> row.millisIfSet(TopicInfo::getTtlMillis).map(Durations::format),
+                    ColumnLayout.SPARSE.withHideOrder(6))
             .json("dedupWindowMillis", row -> row.millisIfSet(TopicInfo::getDedupWindowMillis))
             .column(
                     "DEDUP WINDOW",
