@@ -3,7 +3,6 @@ package io.argosy.chaos;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** Polls a condition until it holds or a timeout expires. */
 public final class PollingWaiter {
@@ -43,6 +42,10 @@ public final class PollingWaiter {
     }
 
     public static void pause(long millis) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis));
+        try {
+            TimeUnit.MILLISECONDS.sleep(millis);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

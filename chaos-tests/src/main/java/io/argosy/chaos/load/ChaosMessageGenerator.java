@@ -35,6 +35,11 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private static final int MESSAGES_PER_ATOMIC_SEND_MAX = 4;
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 120;
 
+    /** The sends in flight, in seconds' worth of messages, above which the generator slows down. */
+    private static final int BACKLOG_SECONDS_MAX = 2;
+
+    private static final int SLOWDOWN_FACTOR = 10;
+
     private final ChaosProducer client;
     private final int producerId;
     private final HistoryEventWriter history;
@@ -51,6 +56,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private final int messageGroups;
 
+    private final int backlogMax;
+    private long throttledTicks;
     private int nextSequence;
     private int fifoSendCount;
     private volatile boolean paused;
@@ -75,6 +82,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         this.random = random;
         this.weightedKinds = weightedMessageKinds(client.supportedKinds(), wanted);
         this.messageGroups = messageGroups;
+        this.backlogMax = BACKLOG_SECONDS_MAX * rate;
         var unused = scheduler.scheduleAtFixedRate(
                 this::sendNextOrExitOnError, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
     }
@@ -111,7 +119,10 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private void sendNextOrExitOnError() {
         try {
-            if (!paused) {
+            // At the full rate, the retries of timed-out sends can keep a busy machine overloaded after a fault.
+            // Some sends continue, so that every phase of a fault is tested.
+            boolean backlogged = inFlightSends.getUnarrivedParties() > backlogMax;
+            if (!paused && (!backlogged || ++throttledTicks % SLOWDOWN_FACTOR == 0)) {
                 send();
             }
         } catch (RuntimeException e) {
