@@ -23,6 +23,7 @@ const LONG_AT_ONCE = 4;
 const facts = fs.openSync(factsPath, 'wx+');
 let position = 0;
 let working = 0;
+let settled = false;
 
 /** The first word comes last: the reader waits for it. */
 function write(kind, group, id, beganNanos, endedNanos) {
@@ -45,7 +46,7 @@ const now = () => process.hrtime.bigint();
 async function work(view, group, mayBeLong) {
   const id = view.body.readBigInt64BE(0);
   write(numbers.delivered, group, id, 0n, now());
-  if (mayBeLong && working < LONG_AT_ONCE && Math.random() < 0.01) {
+  if (mayBeLong && !settled && working < LONG_AT_ONCE && Math.random() < 0.01) {
     working++;
     await passed(LONG_MILLIS);
     working--;
@@ -110,7 +111,9 @@ async function simple({ title, number }) {
 }
 
 process.stdin.on('data', words => {
-  if (words.toString().includes('settle')) process.stdout.write('settled\n');
+  if (!words.toString().includes('settle')) return;
+  settled = true;
+  process.stdout.write('settled\n');
 });
 process.stdin.on('end', () => process.exit(0));
 Promise.all([ push(numbers.push), simple(numbers.simple) ]).catch(error => {

@@ -77,6 +77,7 @@ final class ChaosScenarioRunner {
             case "S17" -> new FloodRun(out);
             default -> {
                 options.addAll(List.of("--scenario", scenario));
+                options.add("--server-java-options=" + String.join(" ", TestCluster.JVM_FLAGS));
                 yield new ChaosRun(out);
             }
         };

@@ -30,7 +30,8 @@ final class DeliveryEventRecorder {
 
     private final HistoryEventWriter history;
     private final int clientId;
-    private final Semaphore slowMessagePermits;
+    private final Semaphore slowMessagePermits = new Semaphore(SLOW_MESSAGES_MAX);
+    private volatile boolean patient;
 
     /**
      * @param clientId the process number, unique within the run
@@ -39,7 +40,12 @@ final class DeliveryEventRecorder {
     DeliveryEventRecorder(HistoryEventWriter history, int clientId, boolean patient) {
         this.history = history;
         this.clientId = clientId;
-        this.slowMessagePermits = new Semaphore(patient ? SLOW_MESSAGES_MAX : 0);
+        this.patient = patient;
+    }
+
+    /** Processes all further messages quickly. Slow processing that has already begun takes its full time. */
+    void stopSlowProcessing() {
+        patient = false;
     }
 
     /**
@@ -71,7 +77,7 @@ final class DeliveryEventRecorder {
      */
     private void simulateProcessing(boolean mayBeLong) {
         Random random = ThreadLocalRandom.current();
-        if (mayBeLong && random.nextInt(SLOW_MESSAGE_ODDS) == 0 && slowMessagePermits.tryAcquire()) {
+        if (patient && mayBeLong && random.nextInt(SLOW_MESSAGE_ODDS) == 0 && slowMessagePermits.tryAcquire()) {
             PollingWaiter.pause(SLOW_PROCESSING_MILLIS);
             slowMessagePermits.release();
         } else {

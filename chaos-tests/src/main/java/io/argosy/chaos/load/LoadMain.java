@@ -97,18 +97,18 @@ public final class LoadMain implements Callable<Integer> {
             if (useRocketMq) {
                 RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
                 try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, recorder, joined)) {
-                    return send(new RocketMqChaosProducer(client, committing), log);
+                    return send(new RocketMqChaosProducer(client, committing), log, recorder);
                 }
             }
             try (ArgosyClient client =
                             ArgosyClient.builder().endpoints(endpoints).build();
                     ArgosyChaosConsumers consumers = new ArgosyChaosConsumers(client, recorder, number, seed, joined)) {
-                return send(new ArgosyChaosProducer(client, committing), log);
+                return send(new ArgosyChaosProducer(client, committing), log, recorder);
             }
         }
     }
 
-    private int send(ChaosProducer sending, HistoryEventWriter log) throws Exception {
+    private int send(ChaosProducer sending, HistoryEventWriter log, DeliveryEventRecorder recorder) throws Exception {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         try (ChaosMessageGenerator sender = new ChaosMessageGenerator(
                 sending, number, log, new Random(seed), EnumSet.copyOf(sorts), rate, messageGroups)) {
@@ -117,6 +117,7 @@ public final class LoadMain implements Callable<Integer> {
                     case "silence" -> sender.setPaused(true);
                     case "speak" -> sender.setPaused(false);
                     case "settle" -> {
+                        recorder.stopSlowProcessing();
                         sender.stopAndAwait();
                         System.out.println("settled");
                     }

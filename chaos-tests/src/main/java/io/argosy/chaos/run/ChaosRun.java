@@ -52,6 +52,9 @@ public final class ChaosRun implements Callable<Integer> {
             description = "For the smoke test: use only this many of the scenario's faults, counted from its first")
     private int faultsMax;
 
+    @Option(names = "--server-java-options", hidden = true, description = "Additional JVM flags for the servers")
+    private String serverJavaOptions = System.getenv().getOrDefault("ARGOSY_JAVA_OPTS", "");
+
     @Option(names = "--rate", defaultValue = "300", description = "Messages per second")
     private int rate;
 
@@ -109,7 +112,7 @@ public final class ChaosRun implements Callable<Integer> {
             for (String earlier : List.of("report.html", "result.json", "planted")) {
                 RunDirectoryCleaner.delete(directory.resolve(earlier));
             }
-            Map<String, String> environment = scenario.environment();
+            Map<String, String> environment = scenario.environment(serverJavaOptions);
             if (fault.isPresent()) {
                 environment.putAll(compilePlantedBug(fault.get()));
             }

@@ -86,7 +86,7 @@ enum ChaosScenario {
         return this != S9;
     }
 
-    Map<String, String> environment() {
+    Map<String, String> environment(String javaOptions) {
         Map<String, String> environment = new HashMap<>(
                 switch (this) {
                     case S4 -> SMALL_SEGMENT_SETTINGS;
@@ -97,7 +97,7 @@ enum ChaosScenario {
             environment.putAll(FaultyBroker.environment());
         }
         // Brokers run for only minutes here, so the C2 compiler costs more CPU than it saves.
-        String options = "-XX:TieredStopAtLevel=1";
+        String options = "-XX:TieredStopAtLevel=1 " + javaOptions;
         environment.put(
                 "ARGOSY_JAVA_OPTS",
                 losesUnsyncedWrites() ? options + " -D" + FaultyBroker.LOSE_UNSYNCED_PROPERTY + "=true" : options);

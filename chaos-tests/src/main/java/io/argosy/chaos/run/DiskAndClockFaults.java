@@ -122,7 +122,11 @@ final class DiskAndClockFaults {
         try {
             PollingWaiter.await(
                     "replica " + replica + " stops",
-                    () -> context.cluster().scriptResult("status").output().contains("broker-" + replica + ": down"));
+                    () -> !context.cluster().isAlive(replica)
+                            && context.cluster()
+                                    .scriptResult("status")
+                                    .output()
+                                    .contains("broker-" + replica + ": down"));
         } finally {
             faults.deactivate();
         }
