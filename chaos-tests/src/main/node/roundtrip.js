@@ -8,10 +8,12 @@ const { Producer, SimpleConsumer, PushConsumer, ConsumeResult } = require('rocke
 const [ endpoints, topic, countText ] = process.argv.slice(2);
 const count = Number(countText);
 const quiet = { info() {}, warn() {}, error() {}, debug() {}, close() {} };
-const deadline = Date.now() + 60000;
+// A busy machine can exceed the default of 3 s.
+const requestTimeout = 20000;
+const deadline = Date.now() + 120000;
 
 async function produce(count) {
-  const producer = new Producer({ endpoints, namespace: '', logger: quiet });
+  const producer = new Producer({ endpoints, namespace: '', requestTimeout, logger: quiet });
   await producer.startup();
   const acknowledged = [];
   for (let i = 0; i < count; i++) {
@@ -44,6 +46,7 @@ async function consumeSimply() {
   const consumer = new SimpleConsumer({
     endpoints,
     namespace: '',
+    requestTimeout,
     consumerGroup: 'node-simple',
     subscriptions: new Map([[ topic, '*' ]]),
     awaitDuration: 3000,
@@ -68,6 +71,7 @@ async function consumeByPush() {
   const consumer = new PushConsumer({
     endpoints,
     namespace: '',
+    requestTimeout,
     consumerGroup: 'node-push',
     subscriptions: new Map([[ topic, '*' ]]),
     logger: quiet,

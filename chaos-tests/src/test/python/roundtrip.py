@@ -43,7 +43,7 @@ def consume(config, topic, count):
 
 def main():
     endpoint, topic, count = sys.argv[1], sys.argv[2], int(sys.argv[3])
-    config = ClientConfiguration(endpoint, Credentials("any", "any"), "")
+    config = ClientConfiguration(endpoint, Credentials("any", "any"), "", request_timeout=SECONDS_MAX)
     acknowledged = produce(config, topic, count)
     print(json.dumps({"acknowledged": acknowledged, "simple": consume(config, topic, count)}))
 

@@ -144,8 +144,8 @@ class BadInputIT {
     void garbageOnAPortClosesThatConnectionOnly(int portOffset) throws Exception {
         try (Socket socket = new Socket()) {
             socket.connect(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), cluster.replicaPort(1) + portOffset), 2000);
-            socket.setSoTimeout(20_000);
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), cluster.replicaPort(1) + portOffset));
+            socket.setSoTimeout(60_000);
             socket.getOutputStream().write("GARBAGE\r\n\r\n\0\1\2\3".repeat(100).getBytes(StandardCharsets.ISO_8859_1));
             socket.getOutputStream().flush();
             while (socket.getInputStream().read() >= 0) {

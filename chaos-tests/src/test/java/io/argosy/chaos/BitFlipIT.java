@@ -218,7 +218,9 @@ class BitFlipIT {
     }
 
     private boolean victimIsDown() {
-        return cluster.scriptResult("status").output().contains("broker-" + victimReplicaId + ": down");
+        // The script starts two JVMs, so it only confirms that the process has ended.
+        return !TestCluster.isListening(cluster.replicaPort(victimReplicaId))
+                && cluster.scriptResult("status").output().contains("broker-" + victimReplicaId + ": down");
     }
 
     /** A fixed position can be in the padding between two records, which holds no data and has no checksum. */
@@ -258,11 +260,10 @@ class BitFlipIT {
     }
 
     private JsonNode scrub() throws IOException {
-        ScriptResult scrub = cluster.cliResult(
+        String output = cluster.runCli(
                 "raft", "scrub", "--replica", Integer.toString(victimReplicaId), "--rate", "1000", "-o", "json");
-        assertThat(scrub.exitCode()).as(scrub.output()).isZero();
         // Progress lines precede the JSON.
-        String json = scrub.output().substring(scrub.output().indexOf('{'));
+        String json = output.substring(output.indexOf('{'));
         return new ObjectMapper().readTree(json).get("replicas").get(0);
     }
 
@@ -287,10 +288,7 @@ class BitFlipIT {
     }
 
     private void assertVictimServesAllMessages() {
-        // The transfer is rejected if the victim is already the leader.
-        ScriptResult transfer =
-                cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victimReplicaId));
-        assertThat(cluster.leader()).as(transfer.output()).hasValue(victimReplicaId);
+        Leadership.transfer(cluster, victimReplicaId);
         assertThat(servedMessageCount()).isEqualTo(MESSAGES);
     }
 
@@ -306,19 +304,13 @@ class BitFlipIT {
     /** What a crash in the middle of a write leaves: the first bytes of the last batch once more, after it. */
     private static void appendTornWrite(Path file) throws Exception {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-            long end = bytes.length();
-            byte[] half = new byte[100];
-            bytes.seek(0);
-            bytes.readFully(half);
-            while (end > 0) {
-                bytes.seek(end - 1);
-                if (bytes.read() != 0) {
-                    break;
-                }
+            byte[] content = Files.readAllBytes(file);
+            int end = content.length;
+            while (end > 0 && content[end - 1] == 0) {
                 end--;
             }
             bytes.seek(end);
-            bytes.write(half);
+            bytes.write(content, 0, 100);
         }
     }
 }

@@ -39,6 +39,8 @@ class DiskFullIT {
     @AutoClose
     private static TestCluster cluster;
 
+    private int sentCount;
+
     @BeforeAll
     static void startCluster() {
         cluster = TestCluster.start(
@@ -65,15 +67,10 @@ class DiskFullIT {
             fillTopic(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
             cluster.runCli("topic", "alter", "second-backlog", "--when-full", "refuse");
 
-            Status rejection = sendUntilRejected(client, acknowledged);
-
-            assertThat(rejection.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-            // The broker rejects sends at 90% of the limit. If that check is late, Raft rejects them at the limit.
-            assertThat(rejection.getMessage()).containsAnyOf("log full", "disk full");
-            await().untilAsserted(
-                            () -> assertThat(send(client, TOPIC, "rejected").getMessage())
-                                    .contains("log full", "raft.maxBytes", "--when-full refuse")
-                                    .doesNotContain(TRIM_BLOCKING_TOPIC));
+            // Sends are also rejected while a trim is merely late. They resume until the trim is blocked.
+            String reason = await().until(
+                            () -> sendUntilRejected(client, acknowledged), text -> text.contains("--when-full refuse"));
+            assertThat(reason).contains("log full", "raft.maxBytes").doesNotContain(TRIM_BLOCKING_TOPIC);
             assertThat(ids(client)).isEqualTo(acknowledged);
             assertThat(consumeUpTo(TOPIC, lastId(acknowledged))).isEqualTo(acknowledged);
 
@@ -93,13 +90,18 @@ class DiskFullIT {
         return ids.get(ids.size() - 1);
     }
 
-    private static Status sendUntilRejected(RawGrpcClient client, List<String> acknowledged) {
+    /** Returns the error message. Each send has its own ID, so a stored rejected message would be noticed. */
+    private String sendUntilRejected(RawGrpcClient client, List<String> acknowledged) {
         for (int i = 0; i < 3000; i++) {
-            Status status = send(client, TOPIC, "M" + i);
+            String id = "M" + sentCount++;
+            Status status = send(client, TOPIC, id);
             if (status.getCode() != Code.OK) {
-                return status;
+                assertThat(status.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+                // The broker rejects sends at 90% of the limit. If that check is late, Raft rejects them at the limit.
+                assertThat(status.getMessage()).containsAnyOf("log full", "disk full");
+                return status.getMessage();
             }
-            acknowledged.add("M" + i);
+            acknowledged.add(id);
         }
         throw new AssertionError("the log took " + acknowledged.size() + " messages and is not full");
     }

@@ -78,11 +78,7 @@ class DiskRecoveryIT {
     }
 
     private static void assertServesAllMessagesAsLeader(TestCluster cluster, int replica) {
-        // The transfer is rejected while the replica still fetches log entries.
-        await().untilAsserted(() -> {
-            String output = cluster.cliOutput("raft", "transfer", "--to", Integer.toString(replica));
-            assertThat(cluster.isLeader(replica)).as("%s", output).isTrue();
-        });
+        Leadership.transfer(cluster, replica);
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
             // A read may end early until the repair is complete, but it must never return a corrupt message.
             await().ignoreException(StatusRuntimeException.class).until(() -> {

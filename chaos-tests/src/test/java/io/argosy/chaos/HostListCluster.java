@@ -85,7 +85,7 @@ final class HostListCluster implements AutoCloseable {
             ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(logFile(slot).toFile());
-            builder.environment().put("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+            builder.environment().put("ARGOSY_JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
             assertThat(processes).doesNotContainKey(slot);
             try {
                 processes.put(slot, builder.start());

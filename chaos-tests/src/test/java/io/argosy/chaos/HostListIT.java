@@ -111,7 +111,8 @@ class HostListIT {
             try (Producer producer = client.producer().deliveryTimeout(TIMEOUT).build()) {
                 byte[] body = new byte[256 << 10];
                 new Random(1).nextBytes(body);
-                for (int i = 0; i < 200; i++) {
+                // 36 MiB, which fit only after a trim.
+                for (int i = 0; i < 144; i++) {
                     producer.send(Message.of(TOPIC, body));
                 }
             }

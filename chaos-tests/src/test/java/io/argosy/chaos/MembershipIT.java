@@ -64,7 +64,7 @@ class MembershipIT {
             cluster.replaceReplica(wiped, 4);
             assertThat(cluster.readLog(4)).contains("a snapshot is installed");
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", "4");
-            assertThat(cluster.leader()).hasValue(4);
+            assertThat(cluster.awaitLeader()).isEqualTo(4);
             load.awaitProgress();
             // The message is in a backfilled segment.
             assertThat(cluster.runCli("message", "get", old)).contains(old);
@@ -73,7 +73,7 @@ class MembershipIT {
             cluster.addReplica(6);
             load.awaitProgress();
 
-            cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(founder));
+            Leadership.transfer(cluster, founder);
             removeTheLeader(founder);
             load.awaitProgress();
 

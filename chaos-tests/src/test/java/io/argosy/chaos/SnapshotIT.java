@@ -61,16 +61,12 @@ class SnapshotIT {
             load.join(); // fails here if a send did
 
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                String status = cluster.cliOutput("cluster", "status");
+                String status = cluster.cliOutput("cluster", "status", "--timeout", "60s");
                 assertThat(status).doesNotContain("is fetching").doesNotContain("is missing the log");
             });
             List<String> expected = cluster.storedBodies(cluster.awaitLeader(), TOPIC);
             assertThat(expected).isNotEmpty();
-            // It may be a few messages behind for a moment longer.
-            await().atMost(TIMEOUT).untilAsserted(() -> {
-                cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
-                assertThat(cluster.leader()).hasValue(behind);
-            });
+            Leadership.transfer(cluster, behind);
             assertHasAllRetainedMessages(cluster, expected);
 
             cluster.kill(behind);
@@ -79,7 +75,7 @@ class SnapshotIT {
             await().atMost(TIMEOUT)
                     .until(() -> cluster.readLog(behind).matches("(?s).*the state is lost.*a snapshot is installed.*"));
             await().atMost(TIMEOUT).until(() -> cluster.isReady(behind));
-            cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
+            Leadership.transfer(cluster, behind);
             assertHasAllRetainedMessages(cluster, expected);
             cluster.runScript("kill", "all");
             assertThat(ReplicaLogComparer.compare(cluster)).startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
