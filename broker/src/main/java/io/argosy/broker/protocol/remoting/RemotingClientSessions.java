@@ -50,6 +50,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -69,6 +70,9 @@ final class RemotingClientSessions implements RemotingClientState {
     private static final Logger log = LoggerFactory.getLogger(RemotingClientSessions.class);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** Shorter than the clients' heartbeat timeout of 3 s. */
+    private static final long HEARTBEAT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The long-polling timeout of a request that waits at the leader for a change in a consumer group's members. */
     private static final Duration MEMBER_WATCH_TIMEOUT = Duration.ofSeconds(20);
@@ -249,7 +253,21 @@ final class RemotingClientSessions implements RemotingClientState {
         });
         if (settings.isEmpty()) {
             request.respondOk();
+        } else if (!request.isAnswered()) {
+            respondBeforeClientTimeout(request);
         }
+    }
+
+    /**
+     * Limits a heartbeat's wait for the leader. After a timeout, a Java client closes the connection without failing
+     * its pulls, which stalls them for 30 s. A consumer that joins after the response is told to rebalance.
+     */
+    private void respondBeforeClientTimeout(RemotingRequest heartbeat) {
+        // The timer must not retain the body, which no memory limit covers after the response.
+        var pending = new AtomicReference<>(Optional.of(heartbeat));
+        heartbeat.whenResponseWritten(() -> pending.set(Optional.empty()));
+        connection.schedule(
+                HEARTBEAT_WAIT_NANOS, () -> pending.getAndSet(Optional.empty()).ifPresent(RemotingRequest::respondOk));
     }
 
     /** Returns the client ID in the body. Throws {@link RejectedException} if it is missing or too long. */
@@ -586,7 +604,7 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Adds the client to the consumer group before its heartbeat is answered. After the heartbeat, the client
+         * Adds the client to the consumer group, normally before its heartbeat is answered. The client then
          * fetches the member list to compute its share of the queues. If it were missing from that list, it would read
          * nothing.
          */

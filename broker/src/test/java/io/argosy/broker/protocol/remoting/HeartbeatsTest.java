@@ -54,11 +54,14 @@ class HeartbeatsTest {
 
     private static final int HEARTBEAT = 34;
     private static final int UNREGISTER = 35;
+    private static final int MEMBERS_CHANGED = 40;
 
     private final Sessions sessions = new Sessions();
 
     /** Users in whose name the leader was asked for members. */
     private final List<String> usersOfMemberListRequests = new CopyOnWriteArrayList<>();
+
+    private volatile boolean elected;
 
     private TestRemotingServer server;
 
@@ -120,11 +123,18 @@ class HeartbeatsTest {
         }
     }
 
-    private static final class Leader extends ClassicGrpc.ClassicImplBase {
+    private final class Leader extends ClassicGrpc.ClassicImplBase {
         @Override
         public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> response) {
             if (request.getKnownCount() > 0) {
                 return; // Nothing changes.
+            }
+            if (request.getGroup().getName().equals("electing") && !elected) {
+                response.onNext(WatchMembersResponse.newBuilder()
+                        .setStatus(Statuses.of(Code.HA_NOT_AVAILABLE, "no leader"))
+                        .build());
+                response.onCompleted();
+                return;
             }
             boolean foreign = request.getGroup().getName().equals("foreign")
                     || request.getTopicsList().stream().map(Resource::getName).anyMatch("secret"::equals);
@@ -160,6 +170,20 @@ class HeartbeatsTest {
                     .isEqualTo(RemotingResponseCode.SUCCESS);
 
             assertThat(usersOfMemberListRequests).contains("shop");
+        }
+    }
+
+    @Test
+    void heartbeatIsAnsweredWithoutALeaderAndTheConsumerJoinsAfterTheElection() throws Exception {
+        try (TestRemotingServer.Client client = server.connect()) {
+            assertThat(heartbeat(client, consumerJson("electing", "t", "a = 1")).code())
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(sqlFilter("electing")).isEmpty();
+
+            elected = true;
+
+            assertThat(client.readFrame().code()).isEqualTo(MEMBERS_CHANGED);
+            assertThat(sqlFilter("electing")).contains("a = 1");
         }
     }
 
