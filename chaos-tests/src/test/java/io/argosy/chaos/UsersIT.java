@@ -56,8 +56,6 @@ class UsersIT {
         oldCluster = TestCluster.start(
                 "users", Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
         cluster = oldCluster.withEnvironment(Map.of(
-                "ARGOSY_JAVA_OPTS",
-                "-XX:TieredStopAtLevel=1",
                 "ARGOSY_CLIENT_TLS_CERTIFICATE",
                 certificates.resolve("server-127.0.0.1.pem").toString(),
                 "ARGOSY_CLIENT_TLS_KEY",

@@ -33,12 +33,12 @@ final class ChartProcessesIT {
     /** Spares a busy test machine the optimizing compiler and needless elections. */
     private static final String HELM_VALUES = """
             broker:
-              javaOptions: -XX:TieredStopAtLevel=1
+              javaOptions: %1$s -XX:+UseSerialGC
               config:
                 raft: {electionMin: 1500ms, electionMax: 2s, maxBytes: 256MiB, segmentSize: 16MiB}
-            namesrv: {javaOptions: "-XX:TieredStopAtLevel=1"}
+            namesrv: {javaOptions: "%1$s"}
             console: {enabled: true}
-            """;
+            """.formatted(Pod.JVM_FLAGS);
 
     /** The pod in which the test runs the CLI, because no procedure restarts it. */
     private static final String CLIENT_POD = "argosy-console";
@@ -76,6 +76,7 @@ final class ChartProcessesIT {
     @Test
     void tlsClusterSurvivesVolumeLossAndAddingASecondBrokerGroup() throws Exception {
         createCertificate();
+        helmSetValues += ",broker.javaOptions=" + Pod.JVM_FLAGS; // Covers the default garbage collector.
         upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.caEntry=tls.crt,tls.required=true");
         Load load = new Load();
         assertThat(runCli("produce orders -m anonymous").assertFailed()).contains("UNAUTHORIZED");

@@ -21,6 +21,10 @@ final class Pod implements AutoCloseable {
     private static final Path SANDBOX_SCRIPT =
             Programs.HOME.resolve("chaos-tests/src/test/resources/helm/pod-sandbox.sh");
 
+    /** The optimizing compiler and bytecode verification only slow down a short-lived process. */
+    static final String JVM_FLAGS =
+            "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
+
     /** The variables that the image and Kubernetes set. */
     private static final List<String> BASE_ENVIRONMENT = List.of(
             "LANG=C.UTF-8",
@@ -177,6 +181,7 @@ final class Pod implements AutoCloseable {
                 "cd /var/lib/argosy && until [ \"$1\" = -- ]; do export \"$1\"; shift; done; shift; exec \"$@\"",
                 "sh"));
         line.addAll(BASE_ENVIRONMENT);
+        line.add("JAVA_OPTS=" + JVM_FLAGS);
         for (JsonNode variable : container.get("env")) {
             String value =
                     variable.has("value") ? variable.get("value").asText() : resolveFieldRef(variable.get("valueFrom"));
