@@ -21,11 +21,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Users with quotas in one cluster; each test throttles a user of its own. The broker's monotonic clock is frozen, so
@@ -56,6 +59,8 @@ class QuotasTest {
                 User.newBuilder().setName("quiet").setMessagesIn(1_000_000),
                 User.newBuilder().setName("streams").setMessagesIn(20).setMessagesOut(20),
                 User.newBuilder().setName("ranges").setMessagesOut(20),
+                User.newBuilder().setName("few-messages").setMessagesOut(5),
+                User.newBuilder().setName("few-bytes").setBytesOut(500),
                 User.newBuilder().setName("eager").setMessagesIn(5),
                 User.newBuilder().setName("narrow").setConnections(1));
         users.forEach(user -> user.setSuperuser(true));
@@ -120,10 +125,34 @@ class QuotasTest {
                     .concurrency(64)
                     .listener(message -> ConsumeResult.SUCCESS)
                     .build();
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+                assertThat(readQuotaMetric("slowed", "ranges", "messages-out")).isPositive();
+                assertThat(readMetric("argosy_deliver_total ")).isEqualTo(deliveredBefore + 30);
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"few-messages, messages-out", "few-bytes, bytes-out"})
+    void batchListenerGetsOneSecondOfItsQuotaPerResponse(String user, String quota) {
+        List<Integer> sizes = new CopyOnWriteArrayList<>();
+        try (ArgosyClient client = client(user);
+                var producer = client.producer().build()) {
+            for (int i = 0; i < 20; i++) {
+                producer.send(Message.builder(user, new byte[100]).queueIndex(0).build());
+            }
+            client.pushConsumer(user)
+                    .subscribe(user)
+                    .receivesPerGroup(1)
+                    .batchListener(100, Duration.ZERO, batch -> {
+                        sizes.add(batch.size());
+                        return ConsumeResult.SUCCESS;
+                    })
+                    .build();
+
             await().atMost(Duration.ofMinutes(1))
-                    .untilAsserted(() -> assertThat(readQuotaMetric("slowed", "ranges", "messages-out"))
-                            .isPositive());
-            assertThat(readMetric("argosy_deliver_total ")).isEqualTo(deliveredBefore + 30);
+                    .until(() -> !sizes.isEmpty() && readQuotaMetric("slowed", user, quota) > 0);
+            assertThat(sizes).allMatch(size -> size <= 5);
         }
     }
 

@@ -49,7 +49,7 @@ public final class UserQuota {
     }
 
     /** Returns the limit; 0 if the user has none. */
-    long limit(Quota quota) {
+    public long limit(Quota quota) {
         return limits.getOrDefault(quota, 0L);
     }
 

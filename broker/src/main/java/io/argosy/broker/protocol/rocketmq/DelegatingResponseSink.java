@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Status;
+import io.argosy.wire.access.Quota;
 import java.util.List;
 
 /** A sink that delegates every method, as a base class for sinks that observe the responses. */
@@ -21,6 +22,11 @@ public abstract class DelegatingResponseSink implements ResponseSink {
     @Override
     public List<ByteString> errorResponses(Status status) {
         return sink.errorResponses(status);
+    }
+
+    @Override
+    public int capToQuota(Quota rate, int requested) {
+        return sink.capToQuota(rate, requested);
     }
 
     @Override

@@ -29,6 +29,7 @@ import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
+import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.ConsumerFailureText;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
@@ -55,13 +56,12 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
         int limit = PushBatchSizePolicy.responseLimit(request, ReceiveAndPullFieldCodec.BATCH_MAX);
         LeaseMode push = LeaseRenewalTerms.hasRenewalFlag(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
-        int batchBytesMax = RangeDelivery.bytesMax(request);
+        int batchBytesMax = sink.capToQuota(Quota.BYTES_OUT, RangeDelivery.bytesMax(request));
+        int messagesMax = sink.capToQuota(Quota.MESSAGES_OUT, request.getBatchSize());
         ReceiveRequest decoded = new ReceiveRequest(
                 toGroupTopic(request.getGroup(), request.getMessageQueue().getTopic()),
                 ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
-                batchBytesMax > 0
-                        ? request.getBatchSize()
-                        : ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, limit),
+                batchBytesMax > 0 ? messagesMax : ReceiveAndPullFieldCodec.batchSize(messagesMax, context, limit),
                 batchBytesMax,
                 ReceiveAndPullFieldCodec.longPollTimeout(
                         request.hasLongPollingTimeout(), request.getLongPollingTimeout()),

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.rocketmq;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.RangeDelivery;
 import java.util.function.LongSupplier;
 
@@ -16,6 +17,12 @@ final class QuotaChargingSink extends DelegatingResponseSink {
         super(sink);
         this.quota = quota;
         this.nanoClock = nanoClock;
+    }
+
+    @Override
+    public int capToQuota(Quota rate, int requested) {
+        long limit = quota.limit(rate);
+        return limit > 0 ? (int) Math.min(requested, limit) : requested;
     }
 
     @Override

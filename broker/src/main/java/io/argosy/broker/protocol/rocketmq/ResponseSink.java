@@ -8,6 +8,7 @@ import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
+import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.Statuses;
 import java.util.List;
 import java.util.function.Function;
@@ -23,6 +24,11 @@ public interface ResponseSink extends PendingRequest {
     void next(ByteString response);
 
     void complete();
+
+    /** Reduces a requested amount to what the caller's rate quota allows in one second. */
+    default int capToQuota(Quota rate, int requested) {
+        return requested;
+    }
 
     /** Encodes an error status as the response messages of this call's gRPC method, without sending them. */
     List<ByteString> errorResponses(Status status);
