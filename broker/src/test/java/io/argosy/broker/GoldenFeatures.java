@@ -29,7 +29,6 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
@@ -137,8 +136,14 @@ final class GoldenFeatures {
                 .build()) {
             collectors.ack(receive(collectors, 1).get(0));
         }
-        var request = DescribeGroupRequest.newBuilder().setName("collectors").build();
-        await().until(() -> admin().describeGroup(request), group -> group.getAbsentFiltersCount() > 0);
+        // DescribeGroup would list the filter only two minutes after its consumer has closed.
+        await().until(() -> {
+            var state = cluster.broker(cluster.awaitLeader()).leader().state();
+            int topicId = state.topics().topic("bills").orElseThrow().topicId();
+            return !state.consumerGroups()
+                    .retainedFilters("collectors", topicId)
+                    .isEmpty();
+        });
     }
 
     /** Makes each replica write a search index file. */

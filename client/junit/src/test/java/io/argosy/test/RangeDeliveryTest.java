@@ -81,7 +81,13 @@ final class RangeDeliveryTest {
         consumer.subscribe(name, Filter.tags("tag1"))
                 .batchListener(matching, Duration.ofMillis(50), this::processAll)
                 .build();
-        eventually().until(() -> processed.size() >= matching && lag() == 0);
+        eventually().until(() -> processed.size() >= matching);
+        // A new leader skips unmatched messages only after its grace period, so consume them instead of waiting.
+        client.pushConsumer(name)
+                .subscribe(name, Filter.tags("tag0"))
+                .listener(message -> ConsumeResult.SUCCESS)
+                .build();
+        eventually().until(() -> lag() == 0);
         assertThat(processed).hasSize(matching).allMatch(message -> message.queueOffset() % 2 == 1);
     }
 

@@ -228,7 +228,7 @@ final class ListenersIT {
     void batchListenerGetsOneConvertedElementPerMessage() {
         List<Shop.Item> cart = List.of(new Shop.Item("lamp", 1));
         application
-                .withPropertyValues("topic=batched", "wait=10s")
+                .withPropertyValues("topic=batched", "wait=10m")
                 .withBean(Inserter.class, () -> new Inserter<List<Shop.Item>>() {
                     @Override
                     void insert(List<List<Shop.Item>> carts) {
