@@ -146,7 +146,8 @@ abstract class FetchedRangeDecoder {
             List<ReceivedMessage> messages = new ArrayList<>(end - messageIndex);
             while (messageIndex < end) {
                 int length = messageLength(messageIndex++);
-                messages.add(new LazyPulledMessage(queue, offset++, timestampMillis, payload.slice(position, length)));
+                messages.add(
+                        new LazyProtobufMessage(queue, offset++, timestampMillis, payload.slice(position, length)));
                 position += length;
             }
             return messages;

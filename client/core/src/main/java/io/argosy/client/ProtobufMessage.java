@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** A received message whose content is a protobuf {@link Message}. */
-abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredMessage, LazyPulledMessage {
+abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredMessage, LazyProtobufMessage {
     ProtobufMessage(QueueRef queue, long queueOffset) {
         super(queue, queueOffset);
     }

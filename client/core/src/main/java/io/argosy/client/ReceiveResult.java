@@ -52,7 +52,7 @@ record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, b
         long millis = run.getTimestampMillis();
         int first = messages.size();
         if (run.hasMessage()) {
-            add(new LazyPulledMessage(queue, offset, millis, ByteStringArrayView.of(run.getMessage())));
+            add(new LazyProtobufMessage(queue, offset, millis, ByteStringArrayView.of(run.getMessage())));
         } else {
             var batch =
                     new FetchedMessageRange(offset, 0, run.getCount(), millis, ByteStringArrayView.of(run.getBatch()));

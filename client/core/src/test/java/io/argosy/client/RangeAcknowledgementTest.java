@@ -115,7 +115,7 @@ final class RangeAcknowledgementTest extends SimulationFixture {
         var range = new LeasedRange(new MessageHandle(new TopicLocation("t", "g1"), "", HANDLE), 0, 1, promptly);
         List<ReceivedMessage> messages = IntStream.rangeClosed(0, indexes.length + 5)
                 .<ReceivedMessage>mapToObj(
-                        i -> new LazyPulledMessage(new QueueRef("t", "g1", 0), i, 0, ByteBuffer.allocate(0)))
+                        i -> new LazyProtobufMessage(new QueueRef("t", "g1", 0), i, 0, ByteBuffer.allocate(0)))
                 .toList();
         messages.forEach(range::add);
         IntStream.of(indexes).mapToObj(messages::get).forEach(sender::ack);

@@ -40,10 +40,6 @@ final class ConsumeValidator {
         }
     }
 
-    static int clampBatchSize(int requested) {
-        return Math.max(1, Math.min(requested, ReadLimits.MESSAGES_MAX));
-    }
-
     static long validateInvisibleMillis(Duration requested, long min) {
         long millis = requested.toMillis();
         // Keep the first words of these error texts. They are the same as in RocketMQ's server, and applications match

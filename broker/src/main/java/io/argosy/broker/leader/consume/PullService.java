@@ -6,6 +6,7 @@ import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PullByOffsetApi;
+import io.argosy.broker.api.ReadLimits;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.leases.EventLoop;
@@ -144,7 +145,7 @@ final class PullService implements PullByOffsetApi {
                     ? Optional.of(
                             consumeService.offsetGuard().clientPosition(context, topic, queueId, usesRemotingProtocol))
                     : Optional.empty();
-            this.messagesMax = ConsumeValidator.clampBatchSize(request.messagesMax());
+            this.messagesMax = Math.max(1, Math.min(request.messagesMax(), ReadLimits.MESSAGES_MAX));
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
                     request.waitMax(), context, consumeService.loop().nanoTime());
             this.completion = completion;

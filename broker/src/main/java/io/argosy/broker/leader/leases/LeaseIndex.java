@@ -113,7 +113,7 @@ final class LeaseIndex {
         }
     }
 
-    /** Returns the part of the range that lies in [first, end), after splitting off the rest. They must overlap. */
+    /** Splits a range that overlaps [first, end) at these two offsets, and returns the part between them. */
     UnackedRange split(UnackedRange range, long first, long end) {
         if (range.offset < first) {
             insert(range.splitBelow(first));

@@ -27,6 +27,7 @@ import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.protocol.Statuses;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -54,8 +55,10 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
     private List<ByteString> encodeResponses(PullResult result) {
         PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
         response.setStatus(result.error().map(ErrorStatusMapper::of).orElse(Statuses.OK));
-        List<ByteString> responses =
-                ReceiveAndPullFieldCodec.encodeResponses(response.build().toByteString(), result.messages(), encoder);
+        List<ByteString> responses = new ArrayList<>(result.messages().size() + 2);
+        responses.add(response.build().toByteString());
+        result.messages()
+                .forEach(message -> responses.add(encoder.encodeResponse(message.bytes(), message.metadata())));
         responses.add(
                 response.clear().setNextOffset(result.nextOffset()).build().toByteString());
         return responses;

@@ -1,16 +1,11 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.api.ReadLimits;
-import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 
 /** Decodes and encodes the fields that receive and pull requests have in common. */
@@ -39,14 +34,5 @@ final class ReceiveAndPullFieldCodec {
     static Duration duration(com.google.protobuf.Duration duration) {
         long seconds = Math.max(-1_000_000_000L, Math.min(duration.getSeconds(), 1_000_000_000L));
         return Duration.ofMillis(seconds * 1000 + duration.getNanos() / 1_000_000);
-    }
-
-    /** Returns the status, then one response per message, in a mutable list that can take a final response. */
-    static List<ByteString> encodeResponses(
-            ByteString status, List<DeliveredMessage> messages, DeliveredMessageEncoder encoder) {
-        List<ByteString> responses = new ArrayList<>(messages.size() + 2);
-        responses.add(status);
-        messages.forEach(message -> responses.add(encoder.encodeResponse(message.bytes(), message.metadata())));
-        return responses;
     }
 }

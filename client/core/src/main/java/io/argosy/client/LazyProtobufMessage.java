@@ -11,7 +11,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** A message in the protobuf form in which its producer sent it. It is parsed on first access. */
-final class LazyPulledMessage extends ProtobufMessage {
+final class LazyProtobufMessage extends ProtobufMessage {
 
     private final ByteBuffer bytes;
     private final long timestampMillis;
@@ -23,7 +23,7 @@ final class LazyPulledMessage extends ProtobufMessage {
      *
      * @param bytes the encoded message, from position to limit; the buffer is not copied
      */
-    LazyPulledMessage(QueueRef queue, long queueOffset, long timestampMillis, ByteBuffer bytes) {
+    LazyProtobufMessage(QueueRef queue, long queueOffset, long timestampMillis, ByteBuffer bytes) {
         super(queue, queueOffset);
         this.bytes = bytes;
         this.timestampMillis = timestampMillis;
