@@ -23,6 +23,7 @@ import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SendReceipt;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
 import io.argosy.client.TransactionDecision;
@@ -76,9 +77,11 @@ class RestoreTest {
             String keptDelay = sendDelayed(producer, "kept-delay");
             Transaction open =
                     producer.sendInTransaction(message("payments", "kept-open").build());
+            SendReceipt urgent = sendJobs(site, client);
             Instant time = timeBetweenRequests();
 
             send(producer, "orders", "lost-", 4);
+            sendJob(client, "late", 1, LONG_DURATION);
             billing.ack(inFlight);
             ReceivedMessage lostHandle = receive(billing, 6).get(5);
             poll(audit, 4);
@@ -127,6 +130,7 @@ class RestoreTest {
             open.commit();
             fresh.commit();
             assertThat(read(client, "payments").values()).containsExactlyInAnyOrder("kept-open", "new-open");
+            assertJobsAreRestored(site, client, urgent);
         }
     }
 
@@ -137,11 +141,13 @@ class RestoreTest {
             List<Instant> times = new ArrayList<>();
             List<Map<Position, String>> histories = new ArrayList<>();
             Map<Position, String> invoices;
+            SendReceipt urgent;
             try (ArgosyClient client = site.createGroupsWithBackup().client();
                     Producer producer = uncompressedProducer(client)) {
                 site.runOk("topic create orders --queues 4");
                 site.runOk("topic create invoices --queues 2");
                 invoices = send(producer, "invoices", "unread-", 20);
+                urgent = sendJobs(site, client);
                 Map<Position, String> sent = new HashMap<>();
                 for (int round = 0; round < 3; round++) {
                     String prefix = round + "-";
@@ -176,6 +182,7 @@ class RestoreTest {
                     assertThat(read(client, "invoices"))
                             .as("saved before the trims")
                             .isEqualTo(invoices);
+                    assertJobsAreRestored(site, client, urgent);
                 }
                 assertThat(site.backupStatuses().get(0).get("state").asText()).isEqualTo("off");
                 site.wipeAll();
@@ -290,6 +297,34 @@ class RestoreTest {
         return client.producer()
                 .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
                 .build();
+    }
+
+    /** Fills a priority topic, and returns the receipt of the urgent message that does not expire during the test. */
+    private static SendReceipt sendJobs(Site site, ArgosyClient client) {
+        site.runOk("topic create jobs --type priority --queues 3 --dedup-window 1h");
+        sendJob(client, "routine", 0, LONG_DURATION);
+        sendJob(client, "stale", 2, Duration.ofMillis(1));
+        return sendJob(client, "urgent", 2, LONG_DURATION);
+    }
+
+    private static SendReceipt sendJob(ArgosyClient client, String id, int priority, Duration ttl) {
+        try (Producer relay = client.producer().name("relay").build()) {
+            return relay.send(
+                    message("jobs", id).id(id).priority(priority).ttl(ttl).build());
+        }
+    }
+
+    /** Checks priority, expiry and deduplication. The ID "late" was unused at the restored time. */
+    private static void assertJobsAreRestored(Site site, ArgosyClient client, SendReceipt urgent) {
+        assertThat(sendJob(client, "urgent", 2, LONG_DURATION)).isEqualTo(urgent);
+        sendJob(client, "late", 1, LONG_DURATION);
+        try (SimpleConsumer workers = simpleConsumer(client, "workers", "jobs")) {
+            assertThat(receive(workers, 3))
+                    .extracting(StoredMessages::body)
+                    .containsExactly("urgent", "late", "routine");
+        }
+        await().untilAsserted(
+                        () -> site.run("group describe workers").assertOutContains("1 dead-lettered, 0 discarded"));
     }
 
     private static String sendDelayed(Producer producer, String body) {
