@@ -295,8 +295,9 @@ public final class Message {
 
         /**
          * Sets the time to live, from 1 ms to 366 days, in place of the topic's default. It counts from the moment at
-         * which the message becomes deliverable, so after its delay or the commit of its transaction. Push and simple
-         * consumers never receive an expired message. The time is sent as the user property {@code ARGOSY_TTL_MS}.
+         * which the message becomes deliverable, so after its delay or the commit of its transaction. Brokers do not
+         * deliver an expired message to push or simple consumers, but a push consumer still processes a message that
+         * expires after it was prefetched. The time is sent as the user property {@code ARGOSY_TTL_MS}.
          */
         public Builder ttl(Duration time) {
             if (time.compareTo(Duration.ofMillis(1)) < 0
@@ -310,11 +311,12 @@ public final class Message {
          * Sets the message ID, of at most 255 bytes in UTF-8. Only a {@link Producer.Builder#name named producer} can send
          * such a message, and not in a transaction or an atomic send. If a producer of the same name and user has stored
          * this ID in the topic within its deduplication window (10 minutes by default), the send succeeds and stores
-         * nothing, whatever the message contains.
+         * nothing, even if the content differs.
          *
          * <p>Broker groups do not deduplicate against each other. The message therefore never fails over: its message
-         * group, queue index or partition key, or else its ID, selects one of the topic's writable broker groups. If those
-         * change between two sends, as they do after a broker group was down for two minutes, it can be stored twice.
+         * group, queue index or partition key, or else its ID, selects one of the topic's writable broker groups. The message
+         * can be stored twice if the set of writable broker groups changes between two sends, for example after a broker
+         * group has been down for two minutes.
          */
         public Builder id(String value) {
             id = ArgumentChecks.requireIdentifier(value, "the message ID");

@@ -24,9 +24,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The JSON Lines format that {@code argosy consume -o jsonl} prints. */
 final class JsonLinesFormat implements LineToMessageParser {
@@ -38,6 +39,8 @@ final class JsonLinesFormat implements LineToMessageParser {
             "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
                     + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes|priority|expiresAt");
 
+    private static final Set<String> EXPORTED_KINDS = Set.of("Message", "DeadLetter");
+
     private static final int UNKNOWN_FIELDS_MAX = 20;
 
     /** The maximum number of bytes that one byte of a message body can take up after JSON escaping. */
@@ -46,7 +49,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     /** The bytes that a JSON line may use besides the message body, for example for keys and properties. */
     private static final int NON_BODY_BYTES_MAX = 1 << 20;
 
-    private final SortedSet<String> unknownFields = new TreeSet<>();
+    private final Set<String> unknownFields = new TreeSet<>();
     private final boolean keepsIds;
     private final boolean keepsQueues;
 
@@ -121,7 +124,12 @@ final class JsonLinesFormat implements LineToMessageParser {
         if (keepsIds) {
             fieldValue(read.path("messageId"), "messageId").ifPresent(message::id);
         }
-        Optional<String> priority = fieldValue(read.path("priority"), "priority");
+        // In a line from another source, these common field names have the application's own meaning.
+        boolean exported = EXPORTED_KINDS.contains(read.path("kind").asText());
+        if (!exported) {
+            Stream.of("priority", "expiresAt").filter(read::has).forEach(unknownFields::add);
+        }
+        Optional<String> priority = exported ? fieldValue(read.path("priority"), "priority") : Optional.empty();
         priority.map(LineToMessageParser::parsePriority).ifPresent(message::priority);
         // Keep the messages of one source queue in one queue, so that they stay in order. A priority selects its own
         // queue.
@@ -145,7 +153,10 @@ final class JsonLinesFormat implements LineToMessageParser {
                 ? Optional.empty()
                 : Optional.of("these JSON fields were not imported: "
                         + ControlCharEscaper.escape(String.join(", ", unknownFields))
-                        + ". The fields of a message are body or bodyBase64, keys, tag, priority, properties and messageGroup."
+                        + ". The fields of a message are body or bodyBase64, keys, tag, properties and messageGroup."
+                        + (unknownFields.contains("priority")
+                                ? " To import a priority, set the field kind to Message."
+                                : "")
                         + " To send each whole line as the body, omit --format");
     }
 

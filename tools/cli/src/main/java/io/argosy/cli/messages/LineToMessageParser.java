@@ -86,13 +86,13 @@ interface LineToMessageParser {
     }
 
     /**
-     * Parses the value of {@code --format}.
+     * Parses the value of {@code --format}. The flags apply only to {@link JsonLinesFormat}.
      *
      * @throws CommandFailure if the value is invalid
      */
-    static LineToMessageParser of(String text) {
+    static LineToMessageParser of(String text, boolean keepsIds, boolean keepsQueues) {
         if (text.toLowerCase(Locale.ROOT).matches("jsonl?")) {
-            return new JsonLinesFormat(false, true);
+            return new JsonLinesFormat(keepsIds, keepsQueues);
         }
         CommandFailure.throwUsageErrorIf(
                 text.toLowerCase(Locale.ROOT).matches("[ct]sv"),

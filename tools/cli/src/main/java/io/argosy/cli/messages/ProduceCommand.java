@@ -97,7 +97,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                     + " %%v is the body and \\t is a tab. For example, '%%k %%v' reads a key,"
                     + " a space and the body. Fields separated by commas, semicolons or tabs can be quoted as in"
                     + " CSV. Use the value 'json' to read the output of 'argosy consume -o jsonl'; the messages of"
-                    + " one source queue then go to one queue, in order")
+                    + " one source queue then go to one queue, in order. The field priority applies only if the field kind"
+                    + " is Message or DeadLetter, as in that output")
     private @Nullable String format;
 
     @Option(
@@ -153,7 +154,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             paramLabel = "DURATION",
             description =
                     "Time to live, such as 30s, counted from when the message becomes deliverable. Push and simple"
-                            + " consumers never receive an expired message (default: the topic's time to live)")
+                            + " consumers skip expired messages, unless already prefetched (default: the topic's time to live)")
     private @Nullable Duration ttl;
 
     @Option(
@@ -192,6 +193,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private LineToMessageParser lineFormat = new LineToMessageParser.PlainFormat();
 
     private long startNanos;
+    private int highestPriority;
 
     /** The number of input lines with more CSV cells than {@code --format} has fields, for the final warning. */
     private long linesWithExtraCells;
@@ -250,10 +252,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 "--skip-lines requires --file and must be 0 or more");
         if (format != null) {
             CommandFailure.throwUsageErrorIf(source.file == null, "--format requires --file");
-            lineFormat = LineToMessageParser.of(format);
-            if (lineFormat instanceof JsonLinesFormat) {
-                lineFormat = new JsonLinesFormat(producerName != null, priority == null);
-            }
+            lineFormat = LineToMessageParser.of(format, producerName != null, priority == null);
         }
         CommandFailure.throwUsageErrorIf(
                 columns != null && (source.file == null || format != null),
@@ -357,6 +356,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private Message buildMessage(byte[] line) {
         Message message = withOptions(() -> lineFormat.parseLine(topic, line));
         CommandFailure.throwUsageErrorIf(producerName != null && message.id().isEmpty(), "the line has no message ID");
+        highestPriority = Math.max(highestPriority, message.priority().orElse(0));
         linesWithExtraCells += lineFormat.hasExtraCells(line) ? 1 : 0;
         return message;
     }
@@ -404,6 +404,9 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 } finally {
                     hook.remove();
                 }
+            }
+            if (highestPriority > 0 && sends.firstFailure().isEmpty()) {
+                SendMessage.reportCappedPriority(client, topic, highestPriority, connection::printNote);
             }
         }
         if (sends.acknowledgedCount() > 0) {

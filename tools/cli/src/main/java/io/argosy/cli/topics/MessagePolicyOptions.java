@@ -12,7 +12,7 @@ final class MessagePolicyOptions {
             names = "--ttl",
             paramLabel = "DURATION",
             description = "Time to live of new messages that have none of their own, from 1ms to 366d, or 'none'"
-                    + " (default). Push and simple consumers do not receive expired messages")
+                    + " (default). Push and simple consumers skip expired messages, unless already prefetched")
     private @Nullable String ttl;
 
     @Option(

@@ -30,7 +30,7 @@ final class CsvInputTest {
                 InputLineReader.of(new ByteArrayInputStream(file), "test", InputLineReader.LINE_BYTES_MAX);
         LineToMessageParser format = how.contains("=")
                 ? CsvColumnMapping.detectFromHeaderRow(lines, CsvColumnMapping.parseMapping(how))
-                : LineToMessageParser.of(how);
+                : LineToMessageParser.of(how, false, true);
         BulkMessageSender.BodySource rows = format.openSource(lines, skipLines);
         List<String> read = new ArrayList<>();
         for (Optional<Line> row = rows.next(); row.isPresent(); row = rows.next()) {

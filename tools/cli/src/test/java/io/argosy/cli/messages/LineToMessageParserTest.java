@@ -18,13 +18,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LineToMessageParserTest {
 
     private static Message read(String format, String line) {
-        return LineToMessageParser.of(format)
+        return LineToMessageParser.of(format, false, true)
                 .parseLine("t", line.getBytes(UTF_8))
                 .build();
     }
 
     private static String body(Message message) {
         return UTF_8.decode(message.body()).toString();
+    }
+
+    @Test
+    void ownJsonFieldsForPriorityExpiryAndIdAreIgnoredWithAWarning() {
+        for (String priority : List.of("1", "\"high\"", "{}")) {
+            LineToMessageParser format = LineToMessageParser.of("json", false, true);
+            String line = """
+                    {"kind":"task","body":"a","priority":%s,"ttl":5,"expiresAt":5,"id":1,"messageId":1}""".formatted(priority);
+
+            Message message = format.parseLine("t", line.getBytes(UTF_8)).build();
+
+            assertThat(message.priority()).isEmpty();
+            assertThat(message.ttl()).isEmpty();
+            assertThat(message.id()).isEmpty();
+            assertThat(format.warning().orElseThrow()).contains("not imported: expiresAt, id, priority, ttl.");
+        }
     }
 
     @Test
@@ -129,7 +145,7 @@ final class LineToMessageParserTest {
         String line = "{\"body\":\"" + "\\u0007".repeat(body.length) + "\"}";
 
         assertThat(line.length())
-                .isLessThanOrEqualTo(LineToMessageParser.of("json").lineBytesMax());
+                .isLessThanOrEqualTo(LineToMessageParser.of("json", false, true).lineBytesMax());
         assertThat(read("json", line).body().remaining()).isEqualTo(body.length);
     }
 
@@ -143,7 +159,7 @@ final class LineToMessageParserTest {
     @Test
     void invalidFormatTemplateIsRejected() {
         for (String wrong : List.of("", "%k", "%k%v", "x%v", "%v ", "%v %v", "%x %v", "%")) {
-            assertThatThrownBy(() -> LineToMessageParser.of(wrong))
+            assertThatThrownBy(() -> LineToMessageParser.of(wrong, false, true))
                     .as(wrong)
                     .isInstanceOf(CommandFailure.class)
                     .hasMessageContaining("such as '%k %v'");

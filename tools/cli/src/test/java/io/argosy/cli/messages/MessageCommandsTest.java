@@ -138,6 +138,15 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     @Test
+    void priorityAboveTheHighestLevelIsReported() {
+        runOk("topic create capped --type priority --queues 3");
+
+        runOk("produce capped -m a --priority 3").assertErrContains("priority 3 is delivered at level 2");
+        runOk("produce capped -n 2 --priority 9").assertErrContains("priority 9 is delivered at level 2");
+        assertThat(runOk("produce capped -m a --priority 2").err()).doesNotContain("level");
+    }
+
+    @Test
     void invalidPriorityTtlOrIdOptionIsAUsageError() {
         Map.of(
                         "-n 2 --priority -1", "priority",

@@ -15,6 +15,7 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.client.QueueRef;
 import io.argosy.client.SendReceipt;
 import java.time.Duration;
 import java.util.List;
@@ -49,6 +50,7 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
                 throw toCliFailure(e, topic, cluster);
             }
             created.ifPresent(name -> reportTopicCreation(name, cluster, notes));
+            message.priority().ifPresent(priority -> reportCappedPriority(client, topic, priority, notes));
             ObjectNode body = JsonDocuments.newObject()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
@@ -94,6 +96,23 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
                     : Optional.empty();
         } catch (CommandFailure noResponse) {
             return Optional.empty(); // The send will report the unreachable cluster.
+        }
+    }
+
+    /** Warns if a priority that was sent exceeds the topic's highest level. */
+    public static void reportCappedPriority(
+            RetryingClusterClient client, String topic, int priority, Consumer<String> notes) {
+        try {
+            int highest = client.requestOnce(asked -> asked.queues(topic)).stream()
+                    .mapToInt(QueueRef::queueId)
+                    .max()
+                    .orElse(priority);
+            if (priority > highest) {
+                notes.accept("argosy: priority " + priority + " is delivered at level " + highest
+                        + ", the highest level of topic " + topic);
+            }
+        } catch (ArgosyException e) {
+            notes.accept("argosy: cannot check the priority levels of topic " + topic + ": " + e.getMessage());
         }
     }
 
