@@ -850,7 +850,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         queuesOf(name)
                 .filter(queue -> topicVisible.test(queue.key.topicId()))
                 .forEach(queue -> queue.progress.leaseRanges().stream()
-                        .filter(range -> range.lease().attempt() > 1)
+                        .filter(range -> hasFailed(range.lease()))
                         .flatMap(range -> range.offsets()
                                 .mapToObj(offset -> new FailingMessageView(
                                         queue.key.topicId(),
@@ -866,11 +866,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** Counts the unacknowledged messages that were redelivered, or negatively acknowledged with a reason. */
     public synchronized long countFailingMessages(String name, int topicId) {
         return queuesOf(name, topicId).values().stream()
-                .mapToLong(queue -> queue.progress.countLeases(
-                        0,
-                        Long.MAX_VALUE,
-                        lease -> lease.attempt() > 1 || !lease.failure().isEmpty()))
+                .mapToLong(queue -> queue.progress.countLeases(0, Long.MAX_VALUE, ConsumerGroupTable::hasFailed))
                 .sum();
+    }
+
+    private static boolean hasFailed(Lease lease) {
+        return lease.attempt() > 1 || !lease.failure().isEmpty();
     }
 
     /** A negatively acknowledged message that awaits redelivery, with the failure reason that its consumer gave. */

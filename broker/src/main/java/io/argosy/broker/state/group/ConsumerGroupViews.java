@@ -77,11 +77,11 @@ public interface ConsumerGroupViews {
     /** Returns the filters that current or recent members use for the topic, sorted by expression. */
     List<RetainedFilter> retainedFilters(String name, int topicId);
 
-    /** Returns unacknowledged messages that were delivered more than once, at most {@code maxOfQueue} per queue. */
+    /** Returns the failing messages, at most {@code maxOfQueue} per queue. */
     List<FailingMessageView> failingMessages(String name, int maxOfQueue);
 
     /**
-     * An unacknowledged message that was delivered more than once.
+     * An unacknowledged message that was redelivered, or negatively acknowledged with a reason.
      *
      * @param invisibleUntilMillis when the current attempt expires, or the next one may begin
      */

@@ -176,7 +176,7 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
     }
 
     @Test
-    void discardedMessageIsCountedAndExplained() {
+    void expiredMessageIsCountedAndExplained() throws IOException {
         runOk("topic create stale --queues 1 --ttl 1ms");
         runOk("group create discarder --if-expired discard");
         try (Producer producer = client.producer().build()) {
@@ -184,12 +184,19 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
             producer.send(Message.builder("stale", new byte[1])
                     .ttl(Duration.ofHours(1))
                     .build());
+            Instant deadline = Instant.parse(
+                    runOk("message explain -o json", id).json().get("expiresAt").asText());
+            await().until(() -> Instant.now().isAfter(deadline));
             runOk("consume stale --group discarder --count 1");
 
             await().untilAsserted(
                             () -> run("group describe discarder").assertOutContains("0 dead-lettered, 1 discarded"));
             await().untilAsserted(() ->
                     run("message explain", id).assertOutContains("discarder: discarded, because its time to live"));
+
+            runOk("consume stale --group keeper --count 1");
+            await().untilAsserted(() -> run("group explain keeper --for 1ms")
+                    .assertOutContains("expiry has dead-lettered 1 message", "--if-expired discard"));
         }
     }
 }

@@ -210,6 +210,21 @@ final class MessagingOperationsTest extends ClusterPerClass {
 
     @Test
     @SuppressWarnings("try") // The resource works in the background.
+    void blockedMessageGroupIsNamedAfterTheFirstFailure() {
+        runOk("topic create parcels-in-order --type fifo --queues 1");
+        runOk("group create blocked --delays 1h --attempts 5");
+        runOk("produce parcels-in-order -m poison --message-group parcel-7");
+        try (PushConsumer unused = pushConsumer(client, "blocked", "parcels-in-order", message -> {
+            throw new IllegalStateException("no weight");
+        })) {
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> run("group explain blocked --for 1ms")
+                            .assertOutContains("failed 1 time:", "blocks message group parcel-7"));
+        }
+    }
+
+    @Test
+    @SuppressWarnings("try") // The resource works in the background.
     void rejectedFilterIsShownWithItsReason() throws IOException {
         runOk("topic create offers");
         try (PushConsumer unused = client.pushConsumer("buyers")

@@ -13,6 +13,7 @@ import io.argosy.admin.health.AggregatedGroupStats.Backlog;
 import io.argosy.admin.health.GroupMeasurements.DisconnectedConsumer;
 import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.ExpiredCount;
 import io.argosy.proto.v1.FailingMessage;
 import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.PausedGroup;
@@ -75,7 +76,7 @@ public final class ConsumerGroupHealthRules {
                 .filter(issue -> issue.details().path("group").asText().equals(measurements.name()))
                 .forEach(all::add);
         var own = deadLetters.stream().filter(totals -> totals.group().equals(measurements.name()));
-        all.addAll(findIssues(List.of(), own.toList()));
+        findIssues(List.of(), own.toList()).forEach(issue -> all.add(rules.withExpiryAdvice(issue)));
         return all.isEmpty()
                 ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", issueDetails()))
                 : all;
@@ -100,6 +101,8 @@ public final class ConsumerGroupHealthRules {
                 .limit(FAILURES_SHOWN_MAX)
                 .forEach(counted -> issues.add(failureReasonIssue(counted)));
         excludeTopicsInBackoff(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
+                .filter(message ->
+                        message.getAttempts() > 1 || !message.getMessageGroup().isEmpty())
                 .limit(FAILURES_SHOWN_MAX)
                 .forEach(message -> issues.add(failingMessagesIssue(message)));
         if (measurements.description().stream()
@@ -411,8 +414,7 @@ public final class ConsumerGroupHealthRules {
         return issue(
                 HealthIssueKind.FAILING,
                 (key.isEmpty() ? "A message" : "Message " + key) + " of " + message.getTopic() + " failed "
-                        + message.getAttempts()
-                        + " times: queue " + message.getQueueId() + ", offset "
+                        + formatCount(message.getAttempts(), "time") + ": queue " + message.getQueueId() + ", offset "
                         + message.getOffset() + ".",
                 (message.getMessageGroup().isEmpty()
                                 ? "On a FIFO topic, this message blocks its message group."
@@ -481,6 +483,24 @@ public final class ConsumerGroupHealthRules {
                         + " failed again after a redrive.",
                 reasons,
                 details.put("failedAgain", again).put("moreFailedAgain", deadLetters.failedAfterRedriveIsLowerBound()));
+    }
+
+    /** Extends a dead-letter issue if messages have expired, because they have no error to fix. */
+    private HealthIssue withExpiryAdvice(HealthIssue deadLetters) {
+        long expired = itemsOfGroupDescription(DescribeGroupResponse::getExpiredList)
+                .mapToLong(ExpiredCount::getDeadLettered)
+                .sum();
+        if (expired == 0) {
+            return deadLetters;
+        }
+        return issue(
+                deadLetters.kind(),
+                deadLetters.description() + " So far, expiry has dead-lettered " + formatCount(expired, "message")
+                        + ".",
+                "Expiry (ttl-expired) is not a consumer error, and a redrive also delivers the stale messages. Add"
+                        + " consumers, raise the time to live, or set --if-expired discard. Other messages may have failed. "
+                        + deadLetters.suggestedFix(),
+                deadLetters.details().put("expired", expired));
     }
 
     private static ObjectNode issueDetails() {

@@ -231,6 +231,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         /** Merges the fields that the health checks need from all broker groups' responses. */
         public DescribeGroupResponse mergedResponse() {
             return DescribeGroupResponse.newBuilder()
+                    .addAllExpired(collectItems(DescribeGroupResponse::getExpiredList))
                     .addAllFailing(collectItems(DescribeGroupResponse::getFailingList))
                     .addAllFailures(
                             failures().stream().map(FailureCountRow::failure).toList())
