@@ -1,5 +1,6 @@
 package io.argosy.chaos.loads;
 
+import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.client.ArgosyClient;
@@ -38,9 +39,9 @@ final class PriorityWorkload implements StressWorkload {
 
     private static String measure(Producer producer, MarkerListener listener, AutoCloseable consumer) throws Exception {
         try (consumer) {
-            while (listener.backlogReceived.get() < MarkerListener.BACKLOG_MESSAGES / 50) {
-                Thread.sleep(100);
-            }
+            PollingWaiter.await(
+                    "the consumer has processed 2% of the backlog",
+                    () -> listener.backlogReceived.get() >= MarkerListener.BACKLOG_MESSAGES / 50);
             long slowestMillis = 0;
             for (int i = 0; i < URGENT_MESSAGES; i++) {
                 slowestMillis = Math.max(

@@ -1,11 +1,11 @@
 package io.argosy.client;
 
-import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.IfExpired;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -70,7 +70,7 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                     pauseReason,
                     ackTimeout,
                     fifoAckTimeout,
-                    FeatureLevelCheck.PRIORITY_FACTOR_DEFAULT,
+                    SettingDefaults.PRIORITY_FACTOR_STRICT,
                     GroupOptions.IfExpired.DEAD_LETTER);
         }
 
@@ -148,7 +148,7 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                         ackTimeout(settings.getFifoAckTimeoutMillis()),
                         settings.hasPriorityFactor()
                                 ? settings.getPriorityFactor()
-                                : FeatureLevelCheck.PRIORITY_FACTOR_DEFAULT,
+                                : SettingDefaults.PRIORITY_FACTOR_STRICT,
                         settings.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD
                                 ? GroupOptions.IfExpired.DISCARD
                                 : GroupOptions.IfExpired.DEAD_LETTER),

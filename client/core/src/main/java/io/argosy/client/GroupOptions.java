@@ -33,7 +33,7 @@ public final class GroupOptions {
         CONTINUE
     }
 
-    /** What a consumer group does with a message whose time to live has ended. */
+    /** The action that a consumer group takes on an expired message. */
     public enum IfExpired {
         /** Moves the message to the dead-letter queue, with the cause {@code ttl-expired}. This is the default. */
         DEAD_LETTER,

@@ -2,10 +2,13 @@ package io.argosy.client;
 
 import io.argosy.client.TopicOptions.Permission;
 import io.argosy.client.TopicOptions.WhenFull;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -53,7 +56,7 @@ public record TopicDescription(
                 whenFull,
                 reserveBytes,
                 Optional.empty(),
-                Duration.ofMinutes(10));
+                SettingDefaults.DEDUP_WINDOW);
     }
 
     /** Creates the description of a topic without a reserve. */
@@ -110,7 +113,7 @@ public record TopicDescription(
                 Stream.concat(brokerGroups.stream(), other.brokerGroups.stream())
                         .sorted()
                         .toList(),
-                type == TopicOptions.Type.PRIORITY ? Math.max(queues, other.queues) : queues + other.queues,
+                TopicChangePlanner.queueCount(type == TopicOptions.Type.PRIORITY, IntStream.of(queues, other.queues)),
                 messages + other.messages,
                 retention,
                 type,

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.leases;
 
-import static io.argosy.broker.state.command.ConsumerGroupSettings.PRIORITY_FACTOR_STRICT;
+import static io.argosy.wire.protocol.SettingDefaults.PRIORITY_FACTOR_STRICT;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -13,6 +13,7 @@ import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.IfExpired;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -30,7 +31,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                         && call.rejectIfDisabled(Feature.CONSUMER_BACKOFF))
                 || (request.getAckTimeoutMillis() != 0 && call.rejectIfDisabled(Feature.ACK_TIMEOUT))
                 || (request.hasPriorityFactor()
-                        && request.getPriorityFactor() != ConsumerGroupSettings.PRIORITY_FACTOR_STRICT
+                        && request.getPriorityFactor() != SettingDefaults.PRIORITY_FACTOR_STRICT
                         && call.rejectIfDisabled(Feature.PRIORITY_TOPICS))
                 || (request.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD
                         && call.rejectIfDisabled(Feature.MESSAGE_EXPIRY))) {
@@ -109,8 +110,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
         if (request.getIfAllFail() == IfAllFail.UNRECOGNIZED) {
             return Optional.of("invalid action for when all messages fail: use 'wait' or 'continue'");
         }
-        if (request.getPriorityFactor() < 0
-                || request.getPriorityFactor() > ConsumerGroupSettings.PRIORITY_FACTOR_STRICT) {
+        if (request.getPriorityFactor() < 0 || request.getPriorityFactor() > SettingDefaults.PRIORITY_FACTOR_STRICT) {
             return Optional.of("the priority factor must be from 0 to 100, not " + request.getPriorityFactor());
         }
         if (request.getIfExpired() == IfExpired.UNRECOGNIZED) {

@@ -4,6 +4,7 @@ import io.argosy.broker.api.UnsupportedFeatures;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.util.Map;
 import java.util.OptionalInt;
 
@@ -13,8 +14,6 @@ import java.util.OptionalInt;
  * configuration that it has read omits the plus sign.
  */
 final class AdminAttributeParser {
-
-    static final int PRIORITY_FACTOR_DEFAULT = 100;
 
     /** The attributes that cannot be changed, each with the value that describes Argosy's behavior. */
     private static final Map<String, String> FIXED_TOPIC_ATTRIBUTES = Map.of(
@@ -71,7 +70,7 @@ final class AdminAttributeParser {
             if (!attribute.name.equals("priority.factor")) {
                 requireFixedValue(attribute, FIXED_GROUP_ATTRIBUTES);
             } else if (attribute.isRemoval()) {
-                factor = OptionalInt.of(PRIORITY_FACTOR_DEFAULT);
+                factor = OptionalInt.of(SettingDefaults.PRIORITY_FACTOR_STRICT);
             } else if (attribute.value.matches("[0-9]{1,2}|100")) {
                 factor = OptionalInt.of(Integer.parseInt(attribute.value));
             } else {

@@ -18,6 +18,7 @@ import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.grpc.MethodDescriptor;
@@ -152,7 +153,7 @@ record AdminQueryHandler(
                     group.hasSettings() ? settings.getAttempts() : ClientSettingsPolicy.DEFAULT.deliveryAttempts();
             int factor = settings.hasPriorityFactor()
                     ? settings.getPriorityFactor()
-                    : AdminAttributeParser.PRIORITY_FACTOR_DEFAULT;
+                    : SettingDefaults.PRIORITY_FACTOR_STRICT;
             request.respondOk(
                     groupSettingsJson(name, attemptsMax, factor, settings.getPausedUntilMillis() > clock.millis()));
         });
@@ -160,7 +161,7 @@ record AdminQueryHandler(
 
     /** RocketMQ's dashboard sends all these settings back when a user changes one. */
     private static String groupSettingsJson(String name, int attempts, int priorityFactor, boolean isPaused) {
-        String attributes = priorityFactor == AdminAttributeParser.PRIORITY_FACTOR_DEFAULT
+        String attributes = priorityFactor == SettingDefaults.PRIORITY_FACTOR_STRICT
                 ? ""
                 : "\"attributes\":{\"priority.factor\":\"" + priorityFactor + "\"},";
         return "{" + attributes + "\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused

@@ -1,6 +1,7 @@
 package io.argosy.broker.state.command;
 
 import io.argosy.server.session.ClientSettingsPolicy;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -55,9 +56,6 @@ public record ConsumerGroupSettings(
     /** The highest allowed setting for the time that a consumer has to acknowledge a delivered message. */
     public static final Duration ACK_TIMEOUT_MAX = Duration.ofHours(3);
 
-    /** The default and highest priority factor: every receive takes the most urgent messages. */
-    public static final int PRIORITY_FACTOR_STRICT = 100;
-
     public static final int ATTEMPTS_MAX = 1000;
 
     public static final int DELAYS_MAX = 64;
@@ -85,7 +83,7 @@ public record ConsumerGroupSettings(
 
     /** Returns the percentage of receives from a priority topic that are served in strict order of levels. */
     public int effectivePriorityFactor() {
-        return priorityFactor.orElse(PRIORITY_FACTOR_STRICT);
+        return priorityFactor.orElse(SettingDefaults.PRIORITY_FACTOR_STRICT);
     }
 
     /** Returns whether a message whose time to live has ended is discarded instead of dead-lettered. */
@@ -318,7 +316,9 @@ public record ConsumerGroupSettings(
                 other.filterRetention.or(() -> filterRetention).filter(time -> !time.isZero()),
                 other.allFailPolicy.or(() -> allFailPolicy).filter(what -> what != AllFailPolicy.DEFAULT),
                 other.ackTimeout.or(() -> ackTimeout).filter(time -> !time.isZero()),
-                other.priorityFactor.or(() -> priorityFactor).filter(factor -> factor != PRIORITY_FACTOR_STRICT),
+                other.priorityFactor
+                        .or(() -> priorityFactor)
+                        .filter(factor -> factor != SettingDefaults.PRIORITY_FACTOR_STRICT),
                 other.discardExpired.or(() -> discardExpired).filter(discard -> discard),
                 changedMillis);
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.command;
 
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
@@ -15,8 +16,6 @@ public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWind
 
     public static final MessagePolicy NONE = new MessagePolicy(Optional.empty(), Optional.empty());
 
-    public static final Duration DEDUP_WINDOW_DEFAULT = Duration.ofMinutes(10);
-
     /** A total order in which the defaults come first. */
     static final Comparator<MessagePolicy> ORDER = Comparator.comparing(
                     (MessagePolicy policy) -> policy.ttl.orElse(Duration.ZERO))
@@ -28,7 +27,7 @@ public record MessagePolicy(Optional<Duration> ttl, Optional<Duration> dedupWind
                 change.ttl.or(() -> ttl).filter(time -> !time.isZero()),
                 change.dedupWindow
                         .or(() -> dedupWindow)
-                        .filter(time -> !time.isZero() && !time.equals(DEDUP_WINDOW_DEFAULT)));
+                        .filter(time -> !time.isZero() && !time.equals(SettingDefaults.DEDUP_WINDOW)));
     }
 
     /** Returns only the values that differ from the defaults. */

@@ -9,6 +9,7 @@ import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.wire.batch.MessageGroupPartitioner;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -49,7 +50,7 @@ public record TopicView(
 
     /** Returns how long a message ID that the application chose is deduplicated. */
     public Duration dedupWindow() {
-        return messagePolicy.dedupWindow().orElse(MessagePolicy.DEDUP_WINDOW_DEFAULT);
+        return messagePolicy.dedupWindow().orElse(SettingDefaults.DEDUP_WINDOW);
     }
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */

@@ -16,6 +16,7 @@ import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
@@ -183,7 +184,7 @@ final class TestRemotingServer implements AutoCloseable {
                         NO_TOPICS,
                         finder,
                         group -> group.equals("brief") ? 3 : 17,
-                        group -> AdminAttributeParser.PRIORITY_FACTOR_DEFAULT,
+                        group -> SettingDefaults.PRIORITY_FACTOR_STRICT,
                         () -> ServerServiceDefinition.builder("none").build(),
                         () -> closedReason,
                         admitAll(),

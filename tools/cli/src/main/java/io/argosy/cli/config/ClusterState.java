@@ -7,7 +7,6 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.GroupSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
-import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.ClientInfo;
@@ -20,6 +19,7 @@ import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -48,7 +48,7 @@ final class ClusterState {
 
         private static final TopicInfo DEFAULTS = TopicInfo.newBuilder()
                 .setType(TopicType.TOPIC_TYPE_NORMAL)
-                .setDedupWindowMillis(FeatureLevelCheck.DEDUP_WINDOW_DEFAULT.toMillis())
+                .setDedupWindowMillis(SettingDefaults.DEDUP_WINDOW.toMillis())
                 .setWhenFull(WhenFull.WHEN_FULL_DELETE_OLDEST)
                 .setPermission(TopicPermission.TOPIC_PERMISSION_READ_WRITE)
                 .build();

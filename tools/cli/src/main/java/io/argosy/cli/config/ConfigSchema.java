@@ -23,6 +23,7 @@ import io.argosy.wire.access.ClusterSettingsValidator;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -210,10 +211,10 @@ final class ConfigSchema {
                             Feature.PRIORITY_TOPICS,
                             Setting.of(
                                     "priority-factor",
-                                    ValueType.integerInRange(0, ConsumerGroupSettings.PRIORITY_FACTOR_STRICT),
+                                    ValueType.integerInRange(0, SettingDefaults.PRIORITY_FACTOR_STRICT),
                                     group -> group.hasPriorityFactor()
                                             ? group.getPriorityFactor()
-                                            : ConsumerGroupSettings.PRIORITY_FACTOR_STRICT,
+                                            : SettingDefaults.PRIORITY_FACTOR_STRICT,
                                     ConfigureGroupRequest.Builder::setPriorityFactor)),
                     Setting.requiringFeature(
                             Feature.MESSAGE_EXPIRY,

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfExpired;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -153,7 +154,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 + (GroupSettingsFormat.isBackoffEnabled(settings) ? "waits" : "keeps retrying") + " if everything fails"
                 + ackTimeoutLine(settings)
                 + (settings.hasPriorityFactor()
-                                && settings.getPriorityFactor() != FeatureLevelCheck.PRIORITY_FACTOR_DEFAULT
+                                && settings.getPriorityFactor() != SettingDefaults.PRIORITY_FACTOR_STRICT
                         ? ", priority factor " + settings.getPriorityFactor()
                         : "")
                 + (settings.getIfExpired() == IfExpired.IF_EXPIRED_DISCARD ? ", discards expired messages" : "")

@@ -7,11 +7,11 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
-import io.argosy.client.internal.admin.FeatureLevelCheck;
 import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.WhenFull;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -122,7 +122,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             .column(
                     "DEDUP WINDOW",
                     row -> row.millisIfSet(TopicInfo::getDedupWindowMillis)
-                            .filter(millis -> millis != FeatureLevelCheck.DEDUP_WINDOW_DEFAULT.toMillis())
+                            .filter(millis -> millis != SettingDefaults.DEDUP_WINDOW.toMillis())
                             .map(Durations::format),
                     ColumnLayout.SPARSE.withHideOrder(2))
             .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.withHideOrder(4))

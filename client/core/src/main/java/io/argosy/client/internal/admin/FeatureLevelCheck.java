@@ -6,7 +6,7 @@ import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.IfExpired;
 import io.argosy.proto.v1.TopicType;
-import java.time.Duration;
+import io.argosy.wire.protocol.SettingDefaults;
 import java.util.Optional;
 
 /**
@@ -17,9 +17,6 @@ import java.util.Optional;
  */
 public record FeatureLevelCheck(String setting) {
 
-    public static final Duration DEDUP_WINDOW_DEFAULT = Duration.ofMinutes(10);
-    public static final int PRIORITY_FACTOR_DEFAULT = 100;
-
     private static final int LEVEL = 18;
 
     public static FeatureLevelCheck ofTopic(TopicType type, long ttlMillis, long dedupWindowMillis) {
@@ -29,7 +26,7 @@ public record FeatureLevelCheck(String setting) {
         if (ttlMillis != 0) {
             return new FeatureLevelCheck("a time to live");
         }
-        boolean defaultWindow = dedupWindowMillis == 0 || dedupWindowMillis == DEDUP_WINDOW_DEFAULT.toMillis();
+        boolean defaultWindow = dedupWindowMillis == 0 || dedupWindowMillis == SettingDefaults.DEDUP_WINDOW.toMillis();
         return new FeatureLevelCheck(defaultWindow ? "" : "a deduplication window");
     }
 
@@ -38,7 +35,7 @@ public record FeatureLevelCheck(String setting) {
     }
 
     public static FeatureLevelCheck of(ConfigureGroupRequest change) {
-        if (change.hasPriorityFactor() && change.getPriorityFactor() != PRIORITY_FACTOR_DEFAULT) {
+        if (change.hasPriorityFactor() && change.getPriorityFactor() != SettingDefaults.PRIORITY_FACTOR_STRICT) {
             return new FeatureLevelCheck("a priority factor");
         }
         return new FeatureLevelCheck(

@@ -81,8 +81,12 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * number of levels, all of which exist in every broker group.
      */
     public static int queueCount(TopicType newType, Collection<TopicInfo> places) {
-        IntStream counts = places.stream().mapToInt(TopicInfo::getQueueCount);
-        return isPriority(newType, places) ? counts.max().orElse(0) : counts.sum();
+        return queueCount(isPriority(newType, places), places.stream().mapToInt(TopicInfo::getQueueCount));
+    }
+
+    /** Like {@link #queueCount(TopicType, Collection)}, from the queue count of each broker group. */
+    public static int queueCount(boolean isPriority, IntStream counts) {
+        return isPriority ? counts.max().orElse(0) : counts.sum();
     }
 
     /** Returns the number of queues that each broker group gets of a new topic. */

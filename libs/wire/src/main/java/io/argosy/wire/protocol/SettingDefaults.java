@@ -1,0 +1,18 @@
+package io.argosy.wire.protocol;
+
+import java.time.Duration;
+
+/**
+ * Defaults of topic and consumer group settings that brokers and clients share. Replicas do not store a default, so
+ * changing one needs a new feature level.
+ */
+public final class SettingDefaults {
+
+    /** How long a message ID that the application chose is deduplicated. */
+    public static final Duration DEDUP_WINDOW = Duration.ofMinutes(10);
+
+    /** The default and highest priority factor: every receive takes the most urgent messages. */
+    public static final int PRIORITY_FACTOR_STRICT = 100;
+
+    private SettingDefaults() {}
+}
