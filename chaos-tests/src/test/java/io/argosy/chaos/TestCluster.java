@@ -186,6 +186,16 @@ final class TestCluster extends ProcessCluster {
         restart(leader);
     }
 
+    /** A failed command is a failed assertion, so {@code untilAsserted} continues to wait after it. */
+    @Override
+    public String runCli(String... arguments) {
+        try {
+            return super.runCli(arguments);
+        } catch (IllegalStateException failed) {
+            throw new AssertionError(failed.getMessage(), failed);
+        }
+    }
+
     void retryCli(Duration timeout, String... arguments) {
         await().atMost(timeout).until(() -> cliSucceeds(arguments));
     }
