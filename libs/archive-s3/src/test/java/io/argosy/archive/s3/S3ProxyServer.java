@@ -3,6 +3,8 @@ package io.argosy.archive.s3;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.ObjectStores;
 import io.argosy.archive.StoreOptions;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -83,6 +85,8 @@ public final class S3ProxyServer implements AutoCloseable {
                         "-Xmx512m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:-BytecodeVerificationRemote",
                         "-Daws.disableEc2Metadata=true",
                         "-jar",
                         jar.orElseThrow().toString(),
@@ -94,11 +98,12 @@ public final class S3ProxyServer implements AutoCloseable {
         S3ProxyServer server = new S3ProxyServer(directory, process);
         try {
             server.awaitPort();
+            server.setCredentials();
+            server.warmUp();
         } catch (IOException | RuntimeException e) {
             server.close();
             throw e;
         }
-        server.setCredentials();
         return server;
     }
 
@@ -157,6 +162,16 @@ public final class S3ProxyServer implements AutoCloseable {
             throw new IOException("S3Proxy did not start:\n" + readLog());
         }
         port = Integer.parseInt(listening.group(1));
+    }
+
+    /** Loads the classes of the server and the SDK. On a busy machine, that exceeds a broker's timeout for its store. */
+    private void warmUp() throws IOException {
+        try (ObjectStore store = ObjectStores.open("s3://" + BUCKET, options())) {
+            store.create("warm-up", new byte[1]);
+            store.get("warm-up", 0, 1);
+            store.listDirectories("");
+            store.delete("warm-up");
+        }
     }
 
     private String readLog() throws IOException {
