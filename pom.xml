@@ -65,6 +65,8 @@
     <!-- Of the JVM that runs tests. Most of them are over before the second compiler pays, and several such JVMs share two cores. -->
     <!-- Without that compiler, the default code cache is only 48 MiB. A few cluster tests use more than half of that. -->
     <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</argLine>
+    <!-- Flags that depend on the host: scripts/verify.sh sets them. -->
+    <argosy.jvmFlags/>
     <!-- Test JVMs of one module that run at the same time: scripts/verify.sh raises this on large machines. -->
     <argosy.forks>1</argosy.forks>
     <!-- A test that hangs fails after this time with its stack trace, and the run continues. -->
@@ -383,7 +385,7 @@
           <configuration>
             <forkCount>${argosy.forks}</forkCount>
             <!-- Bytecode verification takes a tenth of a JVM's warm-up. Integration tests and servers keep it. -->
-            <argLine>${argLine} -Xms256m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
+            <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m -Xms512m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <!-- As in scripts/jvm.sh. -->
@@ -401,6 +403,7 @@
           <configuration>
             <!-- One JVM, so that one cluster runs at a time. -->
             <forkCount>1</forkCount>
+            <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>

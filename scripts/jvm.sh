@@ -74,6 +74,11 @@ has_shenandoah() (
   "$java" -XX:+UseShenandoahGC -Xmx32m -version >/dev/null 2>&1
 )
 
+# The flag exists only on Linux, and only this mode of the kernel needs it.
+huge_pages_flag() {
+  if grep -qs '\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled; then echo "-XX:+UseTransparentHugePages"; fi
+}
+
 # jvm_flags COMMAND, after find_java: COMMAND is the first word after argosy.
 jvm_flags() {
   case $1 in
@@ -99,8 +104,8 @@ jvm_flags() {
         # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
         *Serial*) echo "-Xmn$((heap * 5 / 24))m -XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3" ;;
       esac
-      # Huge pages help because every message passes through the heap. The flag exists only on Linux, and only this mode needs it.
-      if grep -qs '\[madvise\]' /sys/kernel/mm/transparent_hugepage/enabled; then echo "-XX:+UseTransparentHugePages"; fi
+      # Every message passes through the heap.
+      huge_pages_flag
       # Less inlining makes compilation faster, so the compiler takes less CPU from messaging after a start or an election.
       echo "-XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000" ;;
     namesrv)

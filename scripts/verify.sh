@@ -71,6 +71,9 @@ ensure_toolchain
 # Like the servers, the tests need a locale in which the JVM can encode every file name.
 . scripts/jvm.sh
 use_utf8_locale || true
+# In a virtual machine, huge pages save a tenth of the CPU time.
+options+=("-Dargosy.jvmFlags=$(huge_pages_flag)")
+export MAVEN_OPTS="$(huge_pages_flag) ${MAVEN_OPTS:-}"
 logs=target/verify
 mkdir -p "$logs"
 rm -f "$logs"/*.passed
