@@ -211,7 +211,8 @@ rm -rf {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
 if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
 if [ "$build" = yes ]; then
   print_status "building"
-  stage build -T 1C -DskipTests pre-integration-test &
+  # Growing the heap in steps takes a tenth of the build time.
+  MAVEN_OPTS="-XX:InitialRAMPercentage=12 -XX:MetaspaceSize=256m $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
   await build
   [ -z "$failed" ] || finish
 fi
