@@ -167,23 +167,30 @@ save_topology() {
   } >"$dir/cluster.env.new"
   mv "$dir/cluster.env.new" "$dir/cluster.env"
 }
-directory_of() { if [ "$1" = namesrv ]; then echo "$namesrv_dir"; else echo "$dir"; fi; }
-pid_file() { echo "$(directory_of "$1")/$1.pid"; }
+pid_file() { if [ "$1" = namesrv ]; then echo "$namesrv_dir/$1.pid"; else echo "$dir/$1.pid"; fi; }
 
-# Prints the process ID of a running server, or nothing. A stale PID file is ignored: the process must be an Argosy server.
-pid_of() {
-  local file pid
-  file=$(pid_file "$1")
-  [ -f "$file" ] || return 0
-  pid=$(cat "$file")
-  if [ -n "$pid" ] && { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep -qF -- "$(directory_of "$1")/$1.yaml"; then echo "$pid"; fi
-}
+# is_running NAME: sets running_pid if the server runs. A stale PID file is ignored: the process must be an Argosy server.
+# Waits call this many times per second, so it starts no process.
+is_running() {
+  local files=$dir/$1 argument
+  [ "$1" != namesrv ] || files=$namesrv_dir/$1
+  running_pid=''
+  read -r running_pid <"$files.pid" || [ -n "$running_pid" ] || return 1
+  while IFS= read -r -d '' argument; do
+    [[ $argument != *"$files.yaml"* ]] || return 0
+  done <"/proc/$running_pid/cmdline"
+  return 1
+} 2>/dev/null
+
+# Prints the process ID of a running server, or nothing.
+pid_of() { ! is_running "$1" || echo "$running_pid"; }
 
 # A killed process counts as gone once its sockets are closed. Its command line disappears earlier: the main thread becomes
 # a zombie immediately, but the sockets stay open until the last thread has ended.
 wait_for_exit() {
-  local stat
-  while read -r -a stat < <(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null); do
+  local line stat
+  while read -r line 2>/dev/null <"/proc/$1/stat"; do
+    read -r -a stat <<<"${line##*) }"
     if [ "${stat[0]}" = Z ] && [ "${stat[17]}" -le 1 ]; then return 0; fi
     sleep 0.01
   done
@@ -230,7 +237,7 @@ build_if_needed() {
   if argosy_is_built; then build_class_archive; else ensure_toolchain; build_argosy; fi
 }
 
-port_is_in_use() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+port_is_in_use() { true 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$1"; }
 
 require_free_ports() {
   local port taken=''
@@ -348,7 +355,7 @@ launch_server() {
   local pid=$!
   echo "$pid" >"$(pid_file "$name")"
   # Until the child process has executed the server, it cannot be distinguished from this script.
-  while [ -z "$(pid_of "$name")" ] && kill -0 "$pid" 2>/dev/null; do sleep 0.01; done
+  while ! is_running "$name" && kill -0 "$pid" 2>/dev/null; do sleep 0.01; done
 }
 
 main_class_of() {
@@ -387,7 +394,7 @@ http_get() {
   timeout 2 cat <&3 || true
   exec 3<&- 3>&-
 } 2>/dev/null
-http_status() { http_get "$1" "$2" | sed -n '1s/^[^ ]* \([0-9]*\).*/\1/p'; }
+is_http_ok() { port_is_in_use "$1" && [[ $(http_get "$1" "$2") = HTTP/1.?" 200"* ]]; }
 
 # is_uninitialized NAME: succeeds if the replica's store does not belong to a broker group yet.
 is_uninitialized() { http_get "$(ops_port_of "$1")" /readyz | grep -q 'belongs to no group'; }
@@ -416,29 +423,30 @@ fail_with_log() {
 
 # wait_for NAME PATH SECONDS: waits until the server responds with 200 on its health port.
 wait_for() {
-  local name=$1 path=$2 left=$(($3 * 20)) port
+  local name=$1 path=$2 left=$(($3 * 10)) port
   port=$(ops_port_of "$name")
-  while [ "$(http_status "$port" "$path")" != 200 ]; do
-    [ -n "$(pid_of "$name")" ] || fail_with_log "$name"
+  until is_http_ok "$port" "$path"; do
+    # A new process has no command line for a moment, while it executes the JVM.
+    is_running "$name" || kill -0 "$running_pid" 2>/dev/null || fail_with_log "$name"
     left=$((left - 1))
     [ $left -gt 0 ] || {
       echo "$name does not respond to $path on port $port after $3 s; see $dir/logs/$name.log" >&2
       http_get "$port" "$path" | sed '1,/^\r$/d' >&2
       exit 1
     }
-    sleep 0.05
+    sleep 0.1
   done
 }
 
 # wait_for_port NAME PORT SECONDS: waits until the port accepts connections.
 wait_for_port() {
-  local left=$(($3 * 20))
+  local left=$(($3 * 10))
   while ! port_is_in_use "$2"; do
-    [ -n "$(pid_of "$1")" ] || fail_with_log "$1"
-    [ $((left % 20)) != 1 ] || exit_if_group_removed "$1"
+    is_running "$1" || fail_with_log "$1"
+    [ $((left % 10)) != 1 ] || exit_if_group_removed "$1"
     left=$((left - 1))
     [ $left -gt 0 ] || { echo "$1 does not listen on port $2 after $3 s; see $dir/logs/$1.log" >&2; exit 1; }
-    sleep 0.05
+    sleep 0.1
   done
 }
 
@@ -458,7 +466,7 @@ stop_server() {
   [ -n "$pid" ] || { rm -f "$(pid_file "$1")"; echo "$1 is not running"; return 0; }
   kill -TERM "$pid" 2>/dev/null || true
   kill -CONT "$pid" 2>/dev/null || true
-  while kill -0 "$pid" 2>/dev/null && [ -n "$(pid_of "$1")" ]; do
+  while is_running "$1"; do
     left=$((left - 1))
     [ $left -gt 0 ] || { echo "$1 (process $pid) did not stop within 15 s: killed" >&2; kill -KILL "$pid"; break; }
     sleep 0.05
@@ -583,8 +591,8 @@ wait_for_members() {
   while [ -n "$pending" ]; do
     remaining=''
     for name in $pending; do
-      [ -n "$(pid_of "$name")" ] || fail_with_log "$name"
-      [ "$(http_status "$(ops_port_of "$name")" /readyz)" = 200 ] || is_fenced "$name" || remaining="$remaining $name"
+      is_running "$name" || fail_with_log "$name"
+      is_http_ok "$(ops_port_of "$name")" /readyz || is_fenced "$name" || remaining="$remaining $name"
     done
     pending=$remaining
     if [ -n "$pending" ] && [ $SECONDS -ge $next_check ]; then
@@ -599,7 +607,7 @@ wait_for_members() {
       done
       exit 1
     fi
-    sleep 0.05
+    [ -z "$pending" ] || sleep 0.2
   done
 }
 
@@ -613,7 +621,7 @@ start_new_replica() {
     save_topology
     write_configuration
   fi
-  if [ -z "$(pid_of "$name")" ]; then
+  if ! is_running "$name"; then
     launch_server "$name"
     echo "$name started"
   fi
@@ -654,7 +662,7 @@ case $command in
     to_start=''
     ports=''
     for name in namesrv $(replicas | sed 's/^/broker-/'); do
-      [ -n "$(pid_of "$name")" ] && continue
+      is_running "$name" && continue
       to_start="$to_start $name"
       case $name in
         namesrv) p=$(namesrv_port); ports="$ports $p $((p + 1)) $((p + 2))" ;;
@@ -745,14 +753,14 @@ case $command in
     if [ "$reachable" = yes ]; then admin cluster status --timeout 2s; fi
     ;;
   profile)
-    [ -n "$(pid_of namesrv)" ] || { echo "the name server is not running. First: $self start --dir $namesrv_dir" >&2; exit 1; }
+    is_running namesrv || { echo "the name server is not running. First: $self start --dir $namesrv_dir" >&2; exit 1; }
     print_connection_help
     ;;
   leader)
     unresponsive=''
     for n in $(replicas); do
       p=$(($(replica_port "$n") + 3))
-      [ -n "$(pid_of "broker-$n")" ] || continue
+      is_running "broker-$n" || continue
       code=0
       metrics=$(exec 2>/dev/null && exec 3<>"/dev/tcp/127.0.0.1/$p" && printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3 && timeout 2 cat <&3) 2>/dev/null || code=$?
       if grep -Eq '^argosy_raft_leader(\{[^}]*\})? 1(\.0)?$' <<<"$metrics"; then
@@ -778,7 +786,7 @@ case $command in
     check_target
     build_if_needed
     for t in $(targets); do
-      if [ -n "$(pid_of "$(server_of "$t")")" ]; then check_configuration "$(server_of "$t")"; fi
+      if is_running "$(server_of "$t")"; then check_configuration "$(server_of "$t")"; fi
     done
     for t in $(targets); do stop_server "$(server_of "$t")" >/dev/null; done
     for t in $(targets); do launch_server "$(server_of "$t")"; done
@@ -813,7 +821,7 @@ case $command in
   remove)
     check_target
     build_if_needed
-    [ -n "$(pid_of namesrv)" ] || {
+    is_running namesrv || {
       echo "the name server is not running, so the broker group's members cannot be read. First: $self start --dir $namesrv_dir" >&2
       echo "Replicas that were already removed do not block that start." >&2
       exit 1
@@ -838,7 +846,7 @@ case $command in
     if [ "$target" = removed ] || is_removed "$target"; then
       for n in $cluster_removed; do
         [ "$target" = removed ] || [ "$target" = "$n" ] || continue
-        [ -z "$(pid_of "broker-$n")" ] || { echo "broker-$n is still running, so its data was not deleted" >&2; exit 1; }
+        ! is_running "broker-$n" || { echo "broker-$n is still running, so its data was not deleted" >&2; exit 1; }
         rm -rf "$dir/broker-$n" "$dir/broker-$n.yaml" "$dir/logs/broker-$n.log"
         echo "deleted the data of replica $n"
       done
@@ -847,14 +855,14 @@ case $command in
     if [ -n "$target" ]; then
       check_target
       case $target in namesrv) echo "a name server keeps no data" >&2; exit 2 ;; esac
-      [ -z "$(pid_of "broker-$target")" ] || {
+      ! is_running "broker-$target" || {
         echo "broker-$target is running; stop it first: $self stop $target --dir $dir" >&2; exit 1; }
       rm -rf "$dir/broker-$target"
       echo "wiped replica $target; it is no longer a member, so replace it: $self replace $target M --dir $dir"
       exit 0
     fi
     for name in $own_namesrv $(all_replicas | sed 's/^/broker-/'); do
-      [ -z "$(pid_of "$name")" ] || { echo "$name is running; stop the cluster first: $self stop --dir $dir" >&2; exit 1; }
+      ! is_running "$name" || { echo "$name is running; stop the cluster first: $self stop --dir $dir" >&2; exit 1; }
     done
     rm -rf "$dir"/broker-* "$dir"/namesrv.yaml "$dir"/*.pid "$dir"/logs "$dir"/cluster.env "$dir"/cluster.secret "$dir"/bootstrap-unfinished "$dir"/groups
     echo "wiped $dir"
