@@ -232,8 +232,12 @@ public class ProcessCluster implements AutoCloseable {
 
     /** Returns the first sample of a metric, or empty if there is none or the replica does not respond. */
     OptionalLong metric(int replica, String name) {
+        return firstSample(metrics(replica), name);
+    }
+
+    static OptionalLong firstSample(String metrics, String name) {
         Matcher found =
-                Pattern.compile("(?m)^" + name + "(?:\\{[^}]*\\})? (\\S+)$").matcher(metrics(replica));
+                Pattern.compile("(?m)^" + name + "(?:\\{[^}]*\\})? (\\S+)$").matcher(metrics);
         return found.find() ? OptionalLong.of((long) Double.parseDouble(found.group(1))) : OptionalLong.empty();
     }
 

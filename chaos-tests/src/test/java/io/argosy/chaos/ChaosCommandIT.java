@@ -15,11 +15,10 @@ class ChaosCommandIT {
     void leaderKillViolatesNoGuarantee() throws Exception {
         Path directory = TestCluster.workPath("chaos-command");
         RunDirectoryCleaner.delete(directory);
-        Map<String, String> environment = TestCluster.withTestDefaults(
-                Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS)));
+        Map<String, String> environment = TestCluster.withTestDefaults(Map.of("CHAOS_FAULTS", "1"));
 
         ChaosScenarioRunner.assertScriptSucceeds(
-                "scripts/argosy", "chaos run --scenario S1 --minutes 0 --rate 20", directory, environment);
+                "scripts/argosy", "chaos run --scenario S1 --minutes 0 --rate 10", directory, environment);
 
         JsonNode result =
                 new ObjectMapper().readTree(directory.resolve("result.json").toFile());

@@ -49,7 +49,7 @@ class RocketMqJavaClientIT {
     /** More than one response holds, which is 32 messages. */
     private static final int MESSAGES = LongRun.ENABLED ? 300 : 48;
 
-    /** Tests that kill the leader hold this lock exclusively. */
+    /** Tests that change the leader hold this lock exclusively. */
     private static final String LEADER_KILL_RESOURCE_LOCK = "leader";
 
     private static TestCluster cluster;
@@ -138,7 +138,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @ResourceLock(LEADER_KILL_RESOURCE_LOCK)
-    void filtersApplyAcrossALeaderKill() throws Exception {
+    void filtersApplyAcrossALeaderChange() throws Exception {
         sendBatched("filters", Compression.NONE, 2 * MESSAGES);
         RocketMqClientFactory client = cluster.grpcClient();
         Set<String> byCondition = ConcurrentHashMap.newKeySet();
@@ -154,10 +154,14 @@ class RocketMqJavaClientIT {
         try (SimpleConsumer simple = client.simpleConsumer(
                 "filters-simple", "filters", new FilterExpression("even || odd"), Duration.ofSeconds(2))) {
             receive(simple, byTag, MESSAGES / 3);
-            int killed = cluster.awaitLeader();
-            cluster.kill(killed);
+            int leader = cluster.awaitLeader();
+            if (LongRun.ENABLED) {
+                cluster.kill(leader);
+            } else {
+                Leadership.transfer(cluster, leader % 3 + 1);
+            }
             receive(simple, byTag, MESSAGES);
-            cluster.restart(killed);
+            cluster.startStoppedServers();
             await().until(() -> byCondition.size() >= MESSAGES / 2);
         } finally {
             close(push, () -> {

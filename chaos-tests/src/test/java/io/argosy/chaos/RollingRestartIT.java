@@ -27,6 +27,7 @@ class RollingRestartIT {
     private static final String TOPIC = "rolling";
 
     private static final String FIFO_TOPIC = "rolling-fifo";
+    private static final int SEND_PAUSE_MILLIS = LongRun.ENABLED ? 100 : 200;
 
     private final List<ClientException> grpcFailures = new CopyOnWriteArrayList<>();
     private final AtomicInteger completedGrpcSendRounds = new AtomicInteger();
@@ -37,7 +38,7 @@ class RollingRestartIT {
     void noSendFails(TestCluster cluster) throws Exception {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         cluster.runCli("topic", "create", FIFO_TOPIC, "--type", "fifo");
-        String[] settings = {"pause=100", "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
+        String[] settings = {"pause=" + SEND_PAUSE_MILLIS, "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
         try (RemotingClientProcess steady = cluster.remotingClient("4.9.8", settings);
                 RemotingClientProcess rare = LongRun.ENABLED
                         ? RemotingClientProcess.start("5.3.3", replicaEndpoints(cluster), settings)
@@ -90,7 +91,7 @@ class RollingRestartIT {
     }
 
     private void sendUntilFinished(Producer producer) {
-        await().forever().pollInterval(Duration.ofMillis(100)).until(() -> {
+        await().forever().pollInterval(Duration.ofMillis(SEND_PAUSE_MILLIS)).until(() -> {
             try {
                 producer.send(RocketMqClientFactory.message(TOPIC, "order"));
                 producer.send(

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
+import io.argosy.wire.testing.LongRun;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,8 +15,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Sends a message to one queue every 10 ms, and records each outcome. */
+/** Sends a message to one queue at a fixed interval, and records each outcome. */
 final class SteadyLoad implements AutoCloseable {
+
+    private static final long INTERVAL_MILLIS = LongRun.ENABLED ? 10 : 100;
 
     private final String topic;
     private final ArgosyClient client;
@@ -35,7 +38,7 @@ final class SteadyLoad implements AutoCloseable {
                 .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
                 .build();
         this.producer = client.producer().build();
-        var unused = scheduler.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
+        var unused = scheduler.scheduleAtFixedRate(this::send, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         await().until(() -> !ackedBodies.isEmpty());
     }
 

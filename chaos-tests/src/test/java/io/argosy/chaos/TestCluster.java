@@ -12,6 +12,7 @@ import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.testing.Host;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -41,6 +42,8 @@ final class TestCluster extends ProcessCluster {
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
             "-XX:-UsePerfData",
+            "-XX:MetaspaceSize=128m",
+            "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:-BytecodeVerificationRemote");
 
@@ -48,6 +51,9 @@ final class TestCluster extends ProcessCluster {
     private static final int BROKER_GROUPS_PER_PORT_BLOCK = 7;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    /** Each poll scrapes the metrics of every replica. */
+    private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(400);
 
     private final PortBlockReservation reservation;
     private final int featureLevelMin;
@@ -66,6 +72,12 @@ final class TestCluster extends ProcessCluster {
     static Map<String, String> withTestDefaults(Map<String, String> environment) {
         Map<String, String> settings = new HashMap<>(environment);
         settings.putIfAbsent("ARGOSY_JAVA_OPTS", String.join(" ", JVM_FLAGS));
+        settings.putIfAbsent("JAVA_OPTS", String.join(" ", JVM_FLAGS));
+        if (!LongRun.ENABLED) {
+            // The default intervals double the CPU use of an idle replica.
+            settings.putIfAbsent("ARGOSY_RAFT_HEARTBEAT", "200ms");
+            settings.putIfAbsent("ARGOSY_RAFT_TICK", "40ms");
+        }
         RaftConfig.ElectionTiming timing = RaftConfig.ElectionTiming.withLongTestTimeouts(3);
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MIN", timing.electionMin().toMillis() + "ms");
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MAX", timing.electionMax().toMillis() + "ms");
@@ -149,14 +161,17 @@ final class TestCluster extends ProcessCluster {
     /** Waits until the running replicas pass {@link ClusterReadiness}. */
     void awaitReady() {
         HostPort nameServer = reservation.ports().namesrvAt(0);
-        await().atMost(TIMEOUT).untilAsserted(() -> {
-            List<ReplicaState> running = IntStream.rangeClosed(1, replicaCount())
-                    .filter(replica -> isListening(replicaPort(replica)))
-                    .mapToObj(this::state)
-                    .toList();
-            assertThat(ClusterReadiness.notReadyReason(running, nameServer, featureLevelMin))
-                    .isEmpty();
-        });
+        await().atMost(TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(READINESS_POLL_INTERVAL)
+                .untilAsserted(() -> {
+                    List<ReplicaState> running = IntStream.rangeClosed(1, replicaCount())
+                            .filter(replica -> isListening(replicaPort(replica)))
+                            .mapToObj(this::state)
+                            .toList();
+                    assertThat(ClusterReadiness.notReadyReason(running, nameServer, featureLevelMin))
+                            .isEmpty();
+                });
     }
 
     /** Unlike a health request, a connection succeeds however busy the replica is. */
@@ -169,8 +184,10 @@ final class TestCluster extends ProcessCluster {
     }
 
     private ReplicaState state(int replica) {
-        int level = (int) metric(replica, "argosy_feature_level").orElse(0);
-        return new ReplicaState("g1", replica, isReady(replica), isLeader(replica), level);
+        String metrics = metrics(replica);
+        int level = (int) firstSample(metrics, "argosy_feature_level").orElse(0);
+        boolean isLeader = firstSample(metrics, "argosy_raft_leader").orElse(0) == 1;
+        return new ReplicaState("g1", replica, isReady(replica), isLeader, level);
     }
 
     /** On a busy machine an election may be in progress at any time. */

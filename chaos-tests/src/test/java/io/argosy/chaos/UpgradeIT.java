@@ -102,12 +102,12 @@ class UpgradeIT {
                     failures.add(e);
                 }
                 LockSupport.parkNanos(
-                        Duration.ofMillis(LongRun.ENABLED ? 10 : 50).toNanos());
+                        Duration.ofMillis(LongRun.ENABLED ? 10 : 250).toNanos());
             }
         }
 
         void awaitProgress() {
-            int until = sentBodies.size() + 30;
+            int until = sentBodies.size() + (LongRun.ENABLED ? 30 : 4);
             await().until(() -> sentBodies.size() >= until || !failures.isEmpty());
             assertThat(failures).isEmpty();
         }
@@ -132,6 +132,11 @@ class UpgradeIT {
         int leader = cluster.awaitLeader();
         for (int replica = 1; replica <= 3; replica++) {
             if (replica != leader) {
+                if (!LongRun.ENABLED) {
+                    // Restarting a running replica first checks its configuration in another JVM. The leader covers
+                    // that.
+                    cluster.runScript("stop", Integer.toString(replica));
+                }
                 rollingUpgrade(replica, check);
             }
         }

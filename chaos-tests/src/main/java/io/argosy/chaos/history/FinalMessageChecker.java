@@ -17,6 +17,8 @@ final class FinalMessageChecker {
      */
     private static final int CONTINUOUS_SEND_FAILURE_MILLIS_MAX = 60_000;
 
+    private static final ChaosConsumerGroup[] ALL_GROUPS = ChaosConsumerGroup.values();
+
     private static final class SendSummary {
         private final long firstId;
         private int fromMillis = Integer.MAX_VALUE;
@@ -94,7 +96,7 @@ final class FinalMessageChecker {
 
     private void requireAbsent(long id, Block block, int i) {
         boolean seen = block.storedCopyCounts[i] > 0 || block.deadLetters[i] > 0;
-        for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
+        for (ChaosConsumerGroup group : ALL_GROUPS) {
             seen |= block.deliveryCount(group, i) > 0;
         }
         if (seen) {
