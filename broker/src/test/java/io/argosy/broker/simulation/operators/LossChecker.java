@@ -102,6 +102,11 @@ final class LossChecker {
         if (message.millis() > restoreTimeMillis) {
             return Optional.of(Outcome.LOST_AFTER_RESTORE_TIME);
         }
+        // A reset can end a timeline between two entries of the same millisecond.
+        if (message.millis() == restoreTimeMillis
+                && message.index() > store.uploadedIndexOfTimeline(printed.getTimeline())) {
+            return Optional.of(Outcome.LOST_WITHOUT_UPLOAD);
+        }
         // A copy does not stop the uploads, so it may lack those that arrive while the command runs.
         long uploadedIndex = Math.min(
                 store.uploadedIndex(original),

@@ -34,6 +34,7 @@ final class ObservedStore {
     private final Map<String, History> writersByTimeline = new HashMap<>();
     private final NavigableMap<Long, History> writersByStartMillis = new TreeMap<>();
     private final Map<History, Long> uploadedIndexes = new HashMap<>();
+    private final Map<String, Long> uploadedIndexesByTimeline = new HashMap<>();
     private final List<Commit> commits = new ArrayList<>();
     private final Set<String> timelineSealKeys = new HashSet<>();
     private final Set<String> corruptKeys = new HashSet<>();
@@ -63,6 +64,10 @@ final class ObservedStore {
     /** Returns the highest log index of the broker group that a journal record has listed. */
     long uploadedIndex(History writer) {
         return uploadedIndexes.getOrDefault(writer, 0L);
+    }
+
+    long uploadedIndexOfTimeline(String timeline) {
+        return uploadedIndexesByTimeline.getOrDefault(timeline, 0L);
     }
 
     int timelineSealCount() {
@@ -171,7 +176,9 @@ final class ObservedStore {
             }
             Matcher chunks = CHUNK_KEY.matcher(new String(content, StandardCharsets.ISO_8859_1));
             while (chunks.find()) {
-                uploadedIndexes.merge(primary.get(), Long.parseLong(chunks.group(1)), Math::max);
+                long index = Long.parseLong(chunks.group(1));
+                uploadedIndexes.merge(primary.get(), index, Math::max);
+                uploadedIndexesByTimeline.merge(timelineOf(key), index, Math::max);
             }
         }
 

@@ -77,6 +77,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void restoreToTheLastMillisecondBeforeAResetNamesItsLastEntry() {
+        assertThat(runWithoutViolation(81_323_738).describe())
+                .containsSubsequence("in entry 15", "runs RESET", "(entry 14); everything later is discarded");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
