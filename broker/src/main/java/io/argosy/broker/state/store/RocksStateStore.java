@@ -145,6 +145,8 @@ public final class RocksStateStore implements StateStore {
                 .setAtomicFlush(true)
                 .setAvoidFlushDuringShutdown(true)
                 .setMaxOpenFiles(OPEN_FILES_MAX)
+                // The default starts 15 threads per column family, although most files are opened only on demand.
+                .setMaxFileOpeningThreads(1)
                 .setMaxBackgroundJobs(2)
                 .setWriteBufferManager(writeBuffers)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)

@@ -256,8 +256,11 @@ public final class PeerTls {
      * certificate derived from the cluster secret to other servers.
      */
     public SslContextBuilder clientPortContext(Content shown) {
+        // This trust manager is never consulted: requestClientCerts replaces it. Without one, Netty would load all
+        // CA certificates of the JDK.
         return SslContextBuilder.forServer(
-                new DualCertificateKeyManager(() -> contexts.clusterSecretCertificate, shown, Kind.ISSUED));
+                        new DualCertificateKeyManager(() -> contexts.clusterSecretCertificate, shown, Kind.ISSUED))
+                .trustManager(contexts.secretBoundCertificates.trustManager());
     }
 
     /**
