@@ -24,6 +24,7 @@ import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.testing.FreePort;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -237,8 +238,16 @@ final class LocalCluster implements AutoCloseable {
                         dataDir(directory, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.ElectionTiming.withLongTestTimeouts(addresses.size()), limits, storage));
+                .withRaft(new BrokerConfig.Raft(timing(), limits, storage));
+    }
+
+    /** The ordinary run sends fewer heartbeats, which cause most of an idle cluster's CPU load. */
+    private RaftConfig.ElectionTiming timing() {
+        var timing = RaftConfig.ElectionTiming.withLongTestTimeouts(addresses.size());
+        return LongRun.ENABLED || addresses.size() == 1
+                ? timing
+                : new RaftConfig.ElectionTiming(
+                        timing.tick(), Duration.ofMillis(150), timing.electionMin(), timing.electionMax());
     }
 
     /** Advances the clock of messages, leases and transactions. */
