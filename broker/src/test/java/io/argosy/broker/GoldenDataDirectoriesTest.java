@@ -22,6 +22,7 @@ import io.argosy.proto.v1.RaiseFeaturesRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftConfig.FlushMode;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Data directories of earlier releases ({@link GoldenWriter}) must have their recorded contents and stay usable. */
 final class GoldenDataDirectoriesTest {
@@ -383,8 +385,16 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
+    /** The ordinary run reads the data of every level, but serves only the oldest level and the two newest. */
+    static List<GoldenVersion> servedVersions() {
+        GoldenVersion[] all = GoldenVersion.values();
+        return LongRun.ENABLED
+                ? List.of(all)
+                : List.of(GoldenVersion.LEVEL_1_ASYNC, all[all.length - 2], all[all.length - 1]);
+    }
+
     @ParameterizedTest
-    @EnumSource(GoldenVersion.class)
+    @MethodSource("servedVersions")
     void brokerGroupKeepsServingOnDataOfAnEarlierRelease(GoldenVersion written) throws Exception {
         unzipGoldenVersion(written);
         try (LocalCluster cluster = reopen(written, directory, 3)) {

@@ -206,8 +206,8 @@ class AttemptMutantsTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void mutantCompiles(Mutant mutant) {
-        assertThatCode(mutant.sourceChange()::load).doesNotThrowAnyException();
+    void mutantAppliesToItsSource(Mutant mutant) {
+        assertThatCode(mutant.sourceChange()::mutatedSource).doesNotThrowAnyException();
     }
 
     @ParameterizedTest

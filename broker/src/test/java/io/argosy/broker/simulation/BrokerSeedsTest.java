@@ -22,7 +22,7 @@ class BrokerSeedsTest {
     @Test
     @Tag("R59")
     void replicasReachEqualStateUnderFaults() {
-        for (long seed = FIRST_SEED; seed < FIRST_SEED + (LongRun.ENABLED ? 30 : 8); seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + (LongRun.ENABLED ? 30 : 3); seed++) {
             assertSeedPasses(seed, BrokerWorkload.inMemory());
         }
     }

@@ -15,7 +15,12 @@ public record SourceChange(String packagePrefix, String file, String originalTex
 
     /** Loads all classes of the module, including tests, with the change. Call it in the module's directory. */
     public ClassLoader load() throws IOException {
-        return load(applyTo(source()));
+        return load(mutatedSource());
+    }
+
+    /** Returns the file's text with the change, and fails as {@link #applyTo} does. */
+    public String mutatedSource() throws IOException {
+        return applyTo(source());
     }
 
     /** The same without the change, loaded in the same way. */

@@ -71,6 +71,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     private final TopicAccessChecker topicAccess;
     private final LeadershipView leadership;
     private final MonotonicScheduler timers;
+    private final int membersMax;
     private final int totalMembersMax;
 
     private final Map<GroupTopicName, QueueRebalancer> rebalancers = new HashMap<>();
@@ -85,7 +86,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers) {
-        this(topics, groups, topicAccess, leadership, timers, TOTAL_MEMBERS_MAX);
+        this(topics, groups, topicAccess, leadership, timers, MEMBERS_MAX, TOTAL_MEMBERS_MAX);
     }
 
     QueueAssignmentCoordinator(
@@ -94,7 +95,9 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers,
+            int membersMax,
             int totalMembersMax) {
+        this.membersMax = membersMax;
         this.totalMembersMax = totalMembersMax;
         this.topics = topics;
         this.groups = groups;
@@ -196,8 +199,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     private Optional<String> limitError(GroupTopicName key, String user, int readers) {
-        if (readers >= MEMBERS_MAX) {
-            return Optional.of("group " + key.group + " has " + MEMBERS_MAX + " consumers in topic " + key.topic
+        if (readers >= membersMax) {
+            return Optional.of("group " + key.group + " has " + membersMax + " consumers in topic " + key.topic
                     + " already, which is the limit: close some");
         }
         int all = rebalancers.values().stream()

@@ -135,13 +135,14 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {true, false})
     void overnightConsumerOutageCausesNoDeadLetters(boolean push) {
         int messages = LongRun.ENABLED ? 10_000 : 300;
-        int hours = LongRun.ENABLED ? 8 : 2; // All attempts of a push consumer take 1 h 46 min.
+        // All attempts take 1 h 46 min with a push consumer, and 3 min with a simple consumer.
+        int minutes = LongRun.ENABLED ? 8 * 60 : push ? 120 : 20;
         publish(messages);
         PollingConsumer program = new PollingConsumer("c", push);
         long began = loop.millis();
         runConsumersFor(60);
 
-        for (int minute = 1; minute < hours * 60; minute++) {
+        for (int minute = 1; minute < minutes; minute++) {
             received.clear();
             runConsumersFor(60);
             assertThat(received).hasSize(6);

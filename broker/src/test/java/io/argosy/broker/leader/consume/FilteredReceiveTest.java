@@ -4,6 +4,7 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Duration;
+import io.argosy.broker.Seeds;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v2.Code;
@@ -20,7 +21,6 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class FilteredReceiveTest {
 
@@ -242,7 +242,7 @@ class FilteredReceiveTest {
 
     /** Random filters, deaths and changes of leader: each message reaches a client that wants it, and only such. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5})
+    @Seeds(ordinary = 2, longRun = 5)
     void eachMessageIsAckedByAClientWithAMatchingFilter(long seed) {
         Random random = new Random(seed);
         List<String> tags = List.of("a", "b", "c");

@@ -7,6 +7,7 @@ import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.Seeds;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.state.command.CreateTopic;
@@ -33,7 +34,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that match the filters of only some consumers of a group, including offline ones. */
 class OfflineFiltersTest extends ConsumerGroupFixture {
@@ -286,7 +286,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
      * and all comes.
      */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+    @Seeds(ordinary = 2, longRun = 12)
     void noMessageIsLostOrReorderedWithinItsFilter(long seed) {
         Random random = new Random(seed);
         createTopic(TopicType.FIFO);

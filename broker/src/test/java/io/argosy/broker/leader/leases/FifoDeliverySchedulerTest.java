@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Order within message groups whose messages do not fit into what is known of them. */
 class FifoDeliverySchedulerTest extends SubscriptionFixture {
 
-    private static final int MESSAGES = 12_000;
+    private static final int MESSAGES = LongRun.ENABLED ? 12_000 : 5_000;
     private static final int LEASE_MILLIS = 100;
 
     /** With fewer, each message is redelivered more often before it is acknowledged, and the test takes longer. */

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class LongBacklogsTest extends SubscriptionFixture {
 
     /** The ordinary run divides the span, the backlog and the memory bounds that depend on them by this factor. */
-    private static final int SCALE_DOWN_FACTOR = LongRun.ENABLED ? 1 : 4;
+    private static final int SCALE_DOWN_FACTOR = LongRun.ENABLED ? 1 : 16;
 
     private static final ConsumeConfig CONFIG = new ConsumeConfig(
             ConsumeConfig.DEFAULT.offsetsBeyondFirstUnackedMax() / SCALE_DOWN_FACTOR,
@@ -35,7 +35,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000 / SCALE_DOWN_FACTOR;
 
     /** For tests whose bounds are proportional to the length of the backlog. */
-    private static final int SHORT_BACKLOG_MESSAGES = LongRun.ENABLED ? MESSAGES : 220_000;
+    private static final int SHORT_BACKLOG_MESSAGES = LongRun.ENABLED ? MESSAGES : 80_000;
 
     private static final int MESSAGES_PER_SCAN = 65_536;
     private static final int MESSAGE_GROUP_HASHES_PER_SCAN = 4096;
@@ -188,7 +188,7 @@ class LongBacklogsTest extends SubscriptionFixture {
         assertThat(memory.accountFor(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(10_000);
 
         ack(stuck);
-        for (long offset = 1; offset < 100_000; ) {
+        for (long offset = 1; offset < run / 10; ) {
             List<ReceiptHandle> next = leaseMessages("c", MessageFilter.ALL, 1024);
             assertThat(next).isNotEmpty();
             for (ReceiptHandle handle : next) {

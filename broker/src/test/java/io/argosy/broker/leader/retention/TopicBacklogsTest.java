@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.Seeds;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
@@ -57,7 +58,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Stored and unread bytes, compared with the sizes of the log entries that were applied. */
 class TopicBacklogsTest {
@@ -387,7 +387,7 @@ class TopicBacklogsTest {
 
     /** The second replica applies in other batches, restarts and installs snapshots. The level rises on the way. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @Seeds(ordinary = 1, longRun = 3)
     void replicasAgreeAndStoredBytesAddUpToTheLog(long seed, @TempDir Path directory) throws IOException {
         Random random = new Random(seed);
         int topics = seed == 1 ? 2 : 80;

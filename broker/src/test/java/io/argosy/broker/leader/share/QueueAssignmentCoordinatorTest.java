@@ -23,6 +23,7 @@ import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 final class QueueAssignmentCoordinatorTest {
 
     private static final Duration ONE_MILLI = Duration.ofMillis(1);
+    private static final int MEMBERS_MAX = LongRun.ENABLED ? QueueAssignmentCoordinator.MEMBERS_MAX : 50;
     private static final int TOTAL_MEMBERS_MAX = QueueAssignmentCoordinator.MEMBERS_MAX + 10;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
@@ -54,6 +56,7 @@ final class QueueAssignmentCoordinatorTest {
             new TopicAccessChecker(leader.topics, ALLOW_ALL),
             leadership,
             timers,
+            MEMBERS_MAX,
             TOTAL_MEMBERS_MAX);
 
     @BeforeEach
@@ -216,14 +219,14 @@ final class QueueAssignmentCoordinatorTest {
 
     @Test
     void readersBeyondTheLimitAreRejectedWithTheReason() {
-        for (int i = 0; i < QueueAssignmentCoordinator.MEMBERS_MAX; i++) {
+        for (int i = 0; i < MEMBERS_MAX; i++) {
             poll("member-" + i);
         }
 
         ShareQueuesResponse rejected = parseResponse(poll("one more"));
 
         assertThat(rejected.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(rejected.getStatus().getMessage()).contains("billing").contains("1000 consumers");
+        assertThat(rejected.getStatus().getMessage()).contains("billing").contains(MEMBERS_MAX + " consumers");
         assertThat(assignedQueues(poll(ShareQueuesRequest.newBuilder()
                         .setGroup("billing")
                         .setTopic("orders")

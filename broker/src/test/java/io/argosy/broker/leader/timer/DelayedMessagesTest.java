@@ -17,6 +17,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.LeaderFixture.Response;
+import io.argosy.broker.Seeds;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeaderMemoryBudget.Category;
@@ -71,7 +72,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that wait for their time or their transaction, on the real state machine and under virtual time. */
 class DelayedMessagesTest implements LeadershipView {
@@ -948,7 +948,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** Leaders die at any moment, clients recall: each message comes once, or never and its client knows. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Seeds(ordinary = 2, longRun = 8)
     void everyDelayedMessageIsDeliveredOnceOrRecalled(int seed) {
         raiseFeatureLevel();
         Random random = new Random(seed);

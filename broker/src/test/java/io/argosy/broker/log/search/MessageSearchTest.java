@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.Seeds;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.log.MessageLog;
@@ -262,7 +263,7 @@ class MessageSearchTest {
 
     /** Whatever comes in, in whichever pages it is asked for: each message once, in order. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @Seeds(ordinary = 1, longRun = 4)
     void searchesFindEachMessageOnce(long seed) throws Exception {
         Random random = new Random(seed);
         List<String> topics = List.of("orders", "bills");

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.fail;
 import io.argosy.broker.simulation.checker.Rule;
 import io.argosy.raft.mutants.SourceChange;
 import io.argosy.wire.testing.LongRun;
-import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
@@ -31,9 +30,8 @@ class PlantedBugDetectionTest {
      * @param firstSeed the seed to try first. An outdated hint only makes the search longer
      */
     record Fault(Rule rule, String description, String file, String originalCode, String faultyCode, long firstSeed) {
-        /** Returns a class loader for the broker and its tests with this fault. */
-        ClassLoader load() throws IOException {
-            return new SourceChange("io.argosy.broker.", file, originalCode, faultyCode).load();
+        SourceChange sourceChange() {
+            return new SourceChange("io.argosy.broker.", file, originalCode, faultyCode);
         }
 
         @Override
@@ -571,19 +569,21 @@ class PlantedBugDetectionTest {
                         89_616));
     }
 
-    /** Detects an outdated fault in every build. The search for the faults belongs to the long run. */
+    /** Detects an outdated fault in every build. The long run compiles the faults and searches for them. */
     @ParameterizedTest
     @MethodSource("faults")
-    void plantedBugAppliesToItsSourceAndCompiles(Fault fault) {
-        assertThatNoException().isThrownBy(fault::load);
+    void plantedBugAppliesToItsSource(Fault fault) {
+        assertThatNoException().isThrownBy(fault.sourceChange()::mutatedSource);
     }
 
     @ParameterizedTest
     @MethodSource("faults")
     @LongRun
     void plantedBugIsDetected(Fault fault) throws Exception {
-        Method violatedRule =
-                fault.load().loadClass(PlantedBugRunner.class.getName()).getMethod("violatedRule", long.class);
+        Method violatedRule = fault.sourceChange()
+                .load()
+                .loadClass(PlantedBugRunner.class.getName())
+                .getMethod("violatedRule", long.class);
 
         for (int tried = 0; tried < SEEDS_MAX; tried++) {
             // Seeds with the theme of the hint alternate with seeds of all themes.

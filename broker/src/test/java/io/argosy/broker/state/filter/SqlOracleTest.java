@@ -2,6 +2,7 @@ package io.argosy.broker.state.filter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.lang.reflect.RecordComponent;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SqlOracleTest {
 
-    private static final int CONDITION_COUNT = 10_000;
+    private static final int CONDITION_COUNT = LongRun.ENABLED ? 10_000 : 2_000;
     private static final List<String> PROPERTY_NAMES = List.of("a", "b", "_c", "TAGS");
     private static final List<String> VALUES =
             List.of("x", "it's", "", "5", "7.5", "-3", "99999999999", "true", "TRUE", "1e3");

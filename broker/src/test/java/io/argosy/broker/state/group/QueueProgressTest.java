@@ -2,6 +2,7 @@ package io.argosy.broker.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.Seeds;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
@@ -9,7 +10,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueProgressTest {
 
@@ -84,7 +84,7 @@ class QueueProgressTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+    @Seeds(ordinary = 2, longRun = 10)
     void agreesWithTheNaiveModelAfterEveryRandomChange(long seed) {
         Random random = new Random(seed);
         QueueProgress progress = new QueueProgress();

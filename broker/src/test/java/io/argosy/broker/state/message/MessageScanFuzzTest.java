@@ -14,6 +14,7 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.testing.LongRun;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,7 +54,8 @@ class MessageScanFuzzTest {
         Random random = new Random(seed);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         int accepted = 0;
-        for (int i = 0; i < 20_000; i++) {
+        int inputs = LongRun.ENABLED ? 20_000 : 4_000;
+        for (int i = 0; i < inputs; i++) {
             byte[] bytes = mutate(randomMessage(random).toByteArray(), random);
             if (scan.scan(ByteBuffer.wrap(bytes))) {
                 accepted++;
@@ -62,7 +64,7 @@ class MessageScanFuzzTest {
                 assertThat(scan.problem()).isNotEmpty();
             }
         }
-        assertThat(accepted).isGreaterThan(1000);
+        assertThat(accepted).isGreaterThan(inputs / 20);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.argosy.broker.state.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.testing.LongRun;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -89,6 +90,7 @@ class DeduplicationWindowTest {
     }
 
     @Test
+    @LongRun
     void holdsAndExpiresMillionsOfIds() {
         DeduplicationWindow recent = new DeduplicationWindow(WINDOW_MILLIS, 1_000_000);
         for (int round = 0; round < 3; round++) {
