@@ -9,6 +9,8 @@ public enum EntryType {
     /** An entry that holds a command for the {@link StateMachine}. Raft does not interpret its bytes. */
     COMMAND(3);
 
+    private static final EntryType[] ALL = values();
+
     private final byte code;
 
     EntryType(int code) {
@@ -25,7 +27,7 @@ public enum EntryType {
      * @throws IllegalArgumentException if no type has this code
      */
     public static EntryType ofCode(byte code) {
-        for (EntryType type : values()) {
+        for (EntryType type : ALL) {
             if (type.code == code) {
                 return type;
             }

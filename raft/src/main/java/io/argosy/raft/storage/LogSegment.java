@@ -2,7 +2,6 @@ package io.argosy.raft.storage;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +70,8 @@ final class LogSegment {
     }
 
     static String baseFileName(long firstIndex) {
-        return String.format(Locale.ROOT, "%020d", firstIndex);
+        String digits = Long.toString(firstIndex);
+        return "0".repeat(20 - digits.length()) + digits;
     }
 
     /** Parses the first index from a segment's file name. Returns empty for other files. */

@@ -30,7 +30,7 @@ final class OpenSegmentLimiter {
         if (segment.lastAccessSequence != now) {
             segment.lastAccessSequence = now;
         }
-        if (opened) {
+        if (opened && all.size() > FILES_MAX) {
             closeLeastRecentlyUsed(all);
         }
     }
