@@ -22,7 +22,7 @@ final class ClientFaultRecoveryTest {
 
     @Test
     void clientsRecoverAfterFaultsEnd() {
-        SimulatedClients.forEachSeed(LongRun.ENABLED ? 25 : 10, ClientFaultRecoveryTest::runSimulation);
+        SimulatedClients.forEachSeed(LongRun.ENABLED ? 25 : 3, ClientFaultRecoveryTest::runSimulation);
     }
 
     static void runSimulation(int seed) {

@@ -2,6 +2,7 @@ package io.argosy.raft.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,15 +18,21 @@ class MutantListTest {
     private static final Path MODULE = Path.of("");
 
     @Test
-    void everyMutantAppliesToItsSourceAndCompiles() throws IOException {
-        List<Mutant> all = Mutant.loadAll(MODULE.resolve("src/test/mutants/mutants.txt"));
-
+    void everyMutantAppliesToItsSource() throws IOException {
+        List<Mutant> all = mutants();
         assertThat(all).hasSizeGreaterThan(50);
-        List<Round> rounds = new ArrayList<>();
         for (Mutant mutant : all) {
-            Path file = MODULE.resolve("src/main/java/io/argosy/raft").resolve(mutant.file());
-            String source = Files.readString(file);
+            String source = sourceOf(mutant);
             assertThat(mutant.applyTo(source)).isNotEqualTo(source);
+        }
+    }
+
+    @Test
+    @LongRun
+    void everyMutantCompiles() throws IOException {
+        List<Round> rounds = new ArrayList<>();
+        for (Mutant mutant : mutants()) {
+            String source = sourceOf(mutant);
             if (rounds.stream().noneMatch(round -> round.tryAdd(mutant, source))) {
                 Round next = new Round();
                 rounds.add(next);
@@ -37,7 +44,7 @@ class MutantListTest {
 
     @Test
     void everyTestNamedByAMutantIsRunnable() throws IOException, ReflectiveOperationException {
-        for (Mutant mutant : Mutant.loadAll(MODULE.resolve("src/test/mutants/mutants.txt"))) {
+        for (Mutant mutant : mutants()) {
             if (mutant.killingTest().isPresent()) {
                 String script = mutant.killingTest().get();
                 int dot = script.lastIndexOf('.');
@@ -46,6 +53,14 @@ class MutantListTest {
                         .isTrue();
             }
         }
+    }
+
+    private static List<Mutant> mutants() throws IOException {
+        return Mutant.loadAll(MODULE.resolve("src/test/mutants/mutants.txt"));
+    }
+
+    private static String sourceOf(Mutant mutant) throws IOException {
+        return Files.readString(MODULE.resolve("src/main/java/io/argosy/raft").resolve(mutant.file()));
     }
 
     /** Mutants that change different places compile together, and there are far fewer rounds than mutants. */

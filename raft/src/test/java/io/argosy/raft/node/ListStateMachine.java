@@ -82,7 +82,9 @@ final class ListStateMachine implements StateMachine {
             }
             appliedIndex = entry.index();
             if (entry.type() == EntryType.COMMAND) {
-                String command = StandardCharsets.UTF_8.decode(entry.payload()).toString();
+                byte[] payload = new byte[entry.payload().remaining()];
+                entry.payload().get(payload);
+                String command = new String(payload, StandardCharsets.UTF_8);
                 if (command.equals("poison")) {
                     throw new IllegalStateException("poisoned");
                 }

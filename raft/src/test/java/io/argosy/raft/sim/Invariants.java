@@ -259,14 +259,14 @@ final class Invariants {
                 SimulatedDisk left = all.get(a).disk();
                 SimulatedDisk right = all.get(b).disk();
                 for (long i = Math.min(left.lastIndex(), right.lastIndex()); i >= 1; i--) {
+                    if (sameEntry(left.get(i), right.get(i))) {
+                        sameFromHere = true;
+                        continue;
+                    }
                     long index = i;
                     boolean sameTerm = left.get(i).term() == right.get(i).term();
                     require(sameTerm || !sameFromHere, all.get(a), () -> "E2 logs differ below a match at " + index);
-                    sameFromHere |= sameTerm;
-                    require(
-                            !sameTerm || sameEntry(left.get(i), right.get(i)),
-                            all.get(a),
-                            () -> "E2 entry " + index + " differs");
+                    require(!sameTerm, all.get(a), () -> "E2 entry " + index + " differs");
                 }
             }
         }

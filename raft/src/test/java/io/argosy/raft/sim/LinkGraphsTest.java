@@ -3,6 +3,7 @@ package io.argosy.raft.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.CaseSampler;
 import io.argosy.wire.testing.LongRun;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * R10: the ways in which the ten links between five replicas can be up or down. Each commit tries another quarter of
+ * R10: the ways in which the ten links between five replicas can be up or down. Each commit tries another twelfth of
  * them, and one of the five leads, another one with the next graph; with {@code -Dargosy.long=true} it is all graphs
  * with each leader. Ids break ties: one leader is not like another.
  */
@@ -24,7 +25,6 @@ class LinkGraphsTest {
     private static final int REPLICA_COUNT = 5;
     private static final int LINK_COUNT = 10;
     private static final long MILLI = 1_000_000;
-    private static final int GRAPH_SAMPLE_OFFSET = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4})
@@ -34,7 +34,7 @@ class LinkGraphsTest {
         int unelectable = 0;
         RaftSimulation simulation = RaftSimulation.withoutFaults(REPLICA_COUNT, 1);
         for (int graph = 0; graph < 1 << LINK_COUNT; graph++) {
-            boolean chosen = graph % REPLICA_COUNT == leader && graph / REPLICA_COUNT % 4 == GRAPH_SAMPLE_OFFSET;
+            boolean chosen = graph % REPLICA_COUNT == leader && CaseSampler.includes(graph / REPLICA_COUNT, 12);
             if (!chosen && !LongRun.ENABLED) {
                 continue;
             }

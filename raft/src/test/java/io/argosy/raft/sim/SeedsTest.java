@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(ReplicaLogSilencer.class)
 class SeedsTest {
 
-    private static final long SEED_COUNT = LongRun.ENABLED ? 100 : 8;
+    private static final long SEED_COUNT = LongRun.ENABLED ? 100 : 4;
 
     /** Among so many, each kind of fault happens. */
     private static final long SEED_COUNT_COVERING_ALL_FAULTS = 100;

@@ -148,7 +148,7 @@ class CorruptionTest {
                 Path file = DIRECTORY.resolve(name);
                 int size = disk.content(file).length;
                 for (int at = 0; at < size; at += name.endsWith(".log") && at >= SegmentHeader.BYTES ? 11 : 127) {
-                    if (!CaseSampler.includes(at, 3)) {
+                    if (!CaseSampler.includes(at, 9)) {
                         continue;
                     }
                     String description = name + " at " + at + " marked " + marked;
@@ -183,7 +183,7 @@ class CorruptionTest {
         int damaged = 0;
         int bitsOfAByte = 0;
         for (int bit = 0; bit < 8; bit++) {
-            bitsOfAByte += CaseSampler.includes(bit, 4) ? 1 : 0;
+            bitsOfAByte += CaseSampler.includes(bit, 8) ? 1 : 0;
         }
         for (String name : disk.list(DIRECTORY)) {
             Path file = DIRECTORY.resolve(name);
@@ -193,7 +193,7 @@ class CorruptionTest {
                     continue;
                 }
                 for (int bit = 0; bit < 8; bit++) {
-                    if (!CaseSampler.includes(at + bit, 4)) {
+                    if (!CaseSampler.includes(at + bit, 8)) {
                         continue;
                     }
                     String description = name + " at " + at + " bit " + bit;

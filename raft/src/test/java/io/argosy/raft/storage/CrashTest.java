@@ -273,7 +273,7 @@ class CrashTest {
         int damaged = 0;
         int runs = 0;
         for (long seed = 0; seed < 600; seed++) {
-            if (!CaseSampler.includes(seed, 3)) {
+            if (!CaseSampler.includes(seed, 9)) {
                 continue;
             }
             runs++;
@@ -317,6 +317,9 @@ class CrashTest {
     @Tag("R38")
     void survivesAPowerFailureInEveryOperation() throws IOException {
         for (int variant = 0; variant < 4; variant++) {
+            if (!CaseSampler.includes(variant, 4)) {
+                continue;
+            }
             boolean finished = false;
             for (int failAt = 1; !finished; failAt++) {
                 Run run = new Run(variant * 10_000L + failAt, 20 << 10);

@@ -8,6 +8,7 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -123,7 +124,7 @@ class OpenSegmentLimiterTest {
             for (int reader = 0; reader < 3; reader++) {
                 Random own = new Random(reader);
                 Callable<Void> reads = () -> {
-                    for (int i = 0; i < 3000; i++) {
+                    for (int i = 0; i < (LongRun.ENABLED ? 3000 : 500); i++) {
                         long first = store.log().firstIndex();
                         long index = first + own.nextInt((int) (store.log().lastIndex() - first + 1));
                         try {

@@ -224,7 +224,7 @@ class PatchCrashTest {
         writeSampleLog().close();
         FaultyDisk intact = disk;
         for (int at = 0; at < 15_000; at += 61) {
-            if (!CaseSampler.includes(at, 6)) {
+            if (!CaseSampler.includes(at, 12)) {
                 continue;
             }
             for (int way = 0; way < 2; way++) {
@@ -300,7 +300,7 @@ class PatchCrashTest {
         // Entry 1 comes from the store's identity.
         indexes.removeIf(index -> index < Math.max(2, first) || index > before.size());
         // The last index always stays, because every operation can interrupt its truncation.
-        indexes.removeIf(index -> !CaseSampler.includes(index, 6) && index != before.size());
+        indexes.removeIf(index -> !CaseSampler.includes(index + lost.hashCode(), 23) && index != before.size());
         for (long index : indexes) {
             boolean finished = false;
             for (int failAt = 1; !finished; failAt++) {

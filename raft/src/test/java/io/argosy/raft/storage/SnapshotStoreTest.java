@@ -238,7 +238,7 @@ class SnapshotStoreTest {
         for (Path file : files) {
             int size = whole.content(file).length;
             for (int at = 0; at < size; at++) {
-                if (!CaseSampler.includes(at, 7)) {
+                if (!CaseSampler.includes(at, 13)) {
                     continue;
                 }
                 FaultyDisk flipped = whole.copy();

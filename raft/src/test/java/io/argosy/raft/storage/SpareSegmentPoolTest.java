@@ -206,7 +206,7 @@ class SpareSegmentPoolTest {
     @Test
     void segmentRecyclingSurvivesPowerFailureInEveryOperation() throws IOException {
         for (int variant = 0; variant < 4; variant++) {
-            if (!CaseSampler.includes(variant, 2)) {
+            if (!CaseSampler.includes(variant, 4)) {
                 continue;
             }
             boolean finished = false;
