@@ -39,58 +39,60 @@ public final class BrokerMain {
      * @param clock the wall clock
      */
     public static void run(String[] args, Disk disk, InstantSource clock) {
-        new ServerLauncher("broker", BrokerConfigKeys.ALL, config -> {
-                    BrokerConfig bound = BrokerConfigKeys.configOf(config);
-                    Optional<RestoreConfig> restore = RestoreConfigKeys.configOf(config);
-                    // Load the cluster secret and the certificates now, so that a dry run with --check reports the same
-                    // unusable files as a real start would.
-                    var unused = new BrokerContext(bound, clock, FatalErrorHandler.HALT);
-                    List<String> certificates = certificateWarnings(bound);
-                    SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
-                    return new ServerLauncher.Starter() {
-                        @Override
-                        public AutoCloseable start() {
-                            return start(() -> config);
-                        }
+        launcher(disk, clock).run(args);
+    }
 
-                        @Override
-                        public AutoCloseable start(Supplier<ResolvedConfig> again) {
-                            var source = new ConfigSource(config, again);
-                            Supplier<AutoCloseable> broker = () -> BrokerSupervisor.start(
-                                    () -> Broker.start(bound, source, disk, clock, FatalErrorHandler.HALT),
-                                    FatalErrorHandler.HALT);
-                            return restore.isEmpty()
-                                    ? broker.get()
-                                    : RestoringBroker.start(
-                                            bound, restore.get(), disk, clock, FatalErrorHandler.HALT, broker);
-                        }
+    public static ServerLauncher launcher(Disk disk, InstantSource clock) {
+        return new ServerLauncher("broker", BrokerConfigKeys.ALL, config -> {
+            BrokerConfig bound = BrokerConfigKeys.configOf(config);
+            Optional<RestoreConfig> restore = RestoreConfigKeys.configOf(config);
+            // Load the cluster secret and the certificates now, so that a dry run with --check reports the same
+            // unusable files as a real start would.
+            var unused = new BrokerContext(bound, clock, FatalErrorHandler.HALT);
+            List<String> certificates = certificateWarnings(bound);
+            SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
+            return new ServerLauncher.Starter() {
+                @Override
+                public AutoCloseable start() {
+                    return start(() -> config);
+                }
 
-                        @Override
-                        public List<String> warnings() {
-                            List<String> warnings = new ArrayList<>(BrokerConfigKeys.warnings(config));
-                            BrokerConfigKeys.openPortWarning(config).ifPresent(warnings::add);
-                            secret.weakSecretWarning().ifPresent(warnings::add);
-                            warnings.addAll(certificates);
-                            return warnings;
-                        }
+                @Override
+                public AutoCloseable start(Supplier<ResolvedConfig> again) {
+                    var source = new ConfigSource(config, again);
+                    Supplier<AutoCloseable> broker = () -> BrokerSupervisor.start(
+                            () -> Broker.start(bound, source, disk, clock, FatalErrorHandler.HALT),
+                            FatalErrorHandler.HALT);
+                    return restore.isEmpty()
+                            ? broker.get()
+                            : RestoringBroker.start(bound, restore.get(), disk, clock, FatalErrorHandler.HALT, broker);
+                }
 
-                        @Override
-                        public List<String> setupErrors() {
-                            return secret.permissionError().stream().toList();
-                        }
+                @Override
+                public List<String> warnings() {
+                    List<String> warnings = new ArrayList<>(BrokerConfigKeys.warnings(config));
+                    BrokerConfigKeys.openPortWarning(config).ifPresent(warnings::add);
+                    secret.weakSecretWarning().ifPresent(warnings::add);
+                    warnings.addAll(certificates);
+                    return warnings;
+                }
 
-                        @Override
-                        public List<String> systemSettingProblems() {
-                            return new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).runQuickSystemChecks(bound);
-                        }
+                @Override
+                public List<String> setupErrors() {
+                    return secret.permissionError().stream().toList();
+                }
 
-                        @Override
-                        public boolean serverMayHaveStartedBefore() {
-                            return Files.exists(bound.dataDir());
-                        }
-                    };
-                })
-                .run(args);
+                @Override
+                public List<String> systemSettingProblems() {
+                    return new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).runQuickSystemChecks(bound);
+                }
+
+                @Override
+                public boolean serverMayHaveStartedBefore() {
+                    return Files.exists(bound.dataDir());
+                }
+            };
+        });
     }
 
     /** Returns warnings for certificates that do not match this replica's advertised addresses. */

@@ -3,14 +3,20 @@ package io.argosy.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.BrokerMain;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.examples.ExamplesCluster;
 import io.argosy.examples.ExamplesCluster.Outcome;
+import io.argosy.namesrv.NamesrvMain;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.process.ServerLauncher;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,9 +28,10 @@ import java.util.regex.Pattern;
 
 /**
  * Simulates the machines of the operations pages, so that their shell blocks run as printed. A machine is a directory
- * and a block of loopback ports. Shell functions replace {@code sudo}, {@code scp} and {@code systemctl}, and servers
- * are real processes. Paths and host names are translated in the arguments of {@code sudo} and {@code argosy}, and in a
- * configuration file when a server starts. All machines share {@code /mnt/backup}.
+ * and a block of loopback ports. Shell functions replace {@code sudo}, {@code scp} and {@code systemctl}. Paths and
+ * host names are translated in the arguments of {@code sudo} and {@code argosy}, and in a configuration file when a
+ * server starts. All machines share {@code /mnt/backup}. Servers are real processes in the long run, and otherwise run
+ * in this JVM.
  */
 final class Machines implements AutoCloseable {
 
@@ -55,6 +62,7 @@ final class Machines implements AutoCloseable {
     private final Path directory;
     private final Map<String, PortBlockReservation> ports = new LinkedHashMap<>();
     private final Map<String, Process> servers = new ConcurrentHashMap<>();
+    private final Map<String, AutoCloseable> serversInThisJvm = new ConcurrentHashMap<>();
     private final Bash bash;
 
     Machines(Path dir, List<String> names) throws IOException {
@@ -101,7 +109,7 @@ final class Machines implements AutoCloseable {
         return outcome.out();
     }
 
-    /** Kills the servers of all machines whose names start with the prefix. */
+    /** Kills the server processes of all machines whose names start with the prefix. */
     void powerOff(String prefix) {
         servers.forEach((name, server) -> {
             if (name.startsWith(prefix)) {
@@ -128,7 +136,7 @@ final class Machines implements AutoCloseable {
                 case "dev" -> restartDevCluster(machine, words);
                 default -> runCli(machine, words);
             };
-        } catch (IOException | UncheckedIOException e) {
+        } catch (IOException | UncheckedIOException | IllegalStateException e) {
             return new Outcome(1, "", e.toString());
         }
     }
@@ -157,7 +165,12 @@ final class Machines implements AutoCloseable {
                 stop(machine, unit);
             }
             if (!verb.equals("stop") && !unit.equals("--now")) {
-                start(machine, unit, serverArguments(machine, unit));
+                List<String> arguments = serverArguments(machine, unit);
+                if (LongRun.ENABLED) {
+                    start(machine, unit, arguments);
+                } else {
+                    serversInThisJvm.computeIfAbsent(machine + "-" + unit, name -> startInThisJvm(arguments));
+                }
             }
         }
         return new Outcome(0, "", "");
@@ -223,7 +236,28 @@ final class Machines implements AutoCloseable {
         return server;
     }
 
+    private static AutoCloseable startInThisJvm(List<String> arguments) {
+        ServerLauncher launcher = arguments.get(0).equals("namesrv")
+                ? NamesrvMain.launcher()
+                : BrokerMain.launcher(new FileSystemDisk(), InstantSource.system());
+        return launcher.start(arguments.subList(1, arguments.size()), Map.of(), System.out, System.err)
+                .server()
+                .orElseThrow(() -> new IllegalStateException("cannot start " + arguments + "; see the test's output"));
+    }
+
+    private void stopInThisJvm(String name) {
+        AutoCloseable server = serversInThisJvm.remove(name);
+        if (server != null) {
+            try {
+                server.close();
+            } catch (Exception e) {
+                throw new IllegalStateException("cannot stop " + name, e);
+            }
+        }
+    }
+
     private void stop(String machine, String unit) {
+        stopInThisJvm(machine + "-" + unit);
         Process server = servers.get(machine + "-" + unit);
         if (server != null) {
             server.destroy();
@@ -271,6 +305,7 @@ final class Machines implements AutoCloseable {
     public void close() throws IOException {
         bash.close();
         powerOff("");
+        serversInThisJvm.keySet().forEach(this::stopInThisJvm);
         ports.values().forEach(PortBlockReservation::close);
     }
 }

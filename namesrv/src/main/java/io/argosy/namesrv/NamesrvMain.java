@@ -15,32 +15,35 @@ public final class NamesrvMain {
     private NamesrvMain() {}
 
     public static void main(String[] args) {
-        new ServerLauncher("namesrv", NamesrvConfig.KEYS, config -> {
-                    NamesrvConfig bound = NamesrvConfig.of(config);
-                    // Load the secret and certificate files before starting, so that the --check option rejects the
-                    // same files as a real start.
-                    var unused = Namesrv.SecurityFiles.read(bound, InstantSource.system());
-                    List<String> certificates = certificateWarnings(bound);
-                    SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
-                    return new ServerLauncher.Starter() {
-                        @Override
-                        public AutoCloseable start() {
-                            return Namesrv.start(bound);
-                        }
+        launcher().run(args);
+    }
 
-                        @Override
-                        public List<String> warnings() {
-                            return Stream.concat(secret.weakSecretWarning().stream(), certificates.stream())
-                                    .toList();
-                        }
+    public static ServerLauncher launcher() {
+        return new ServerLauncher("namesrv", NamesrvConfig.KEYS, config -> {
+            NamesrvConfig bound = NamesrvConfig.of(config);
+            // Load the secret and certificate files before starting, so that the --check option rejects the
+            // same files as a real start.
+            var unused = Namesrv.SecurityFiles.read(bound, InstantSource.system());
+            List<String> certificates = certificateWarnings(bound);
+            SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
+            return new ServerLauncher.Starter() {
+                @Override
+                public AutoCloseable start() {
+                    return Namesrv.start(bound);
+                }
 
-                        @Override
-                        public List<String> setupErrors() {
-                            return secret.permissionError().stream().toList();
-                        }
-                    };
-                })
-                .run(args);
+                @Override
+                public List<String> warnings() {
+                    return Stream.concat(secret.weakSecretWarning().stream(), certificates.stream())
+                            .toList();
+                }
+
+                @Override
+                public List<String> setupErrors() {
+                    return secret.permissionError().stream().toList();
+                }
+            };
+        });
     }
 
     /**

@@ -103,9 +103,10 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
      * @param server the running server, or empty if startup failed or the command only printed information, as with
      *     {@code --help}
      */
-    record StartResult(ExitCode exitCode, Optional<AutoCloseable> server) {}
+    public record StartResult(ExitCode exitCode, Optional<AutoCloseable> server) {}
 
-    StartResult start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
+    /** Starts the server without exiting or changing process-wide settings. The caller must stop the server. */
+    public StartResult start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
         String formatName = environment.getOrDefault(LogFormat.ENV_VARIABLE, "");
         Optional<LogFormat> format = LogFormat.parse(formatName);
         // A log collector that expects JSON must also be able to parse the reason why the server did not start.
