@@ -43,11 +43,6 @@
       <artifactId>logback-classic</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.argosy</groupId>
       <artifactId>argosy-wire</artifactId>
       <version>${project.version}</version>

@@ -1,14 +1,21 @@
 package io.argosy.chaos;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,11 +37,42 @@ class ArchitectureIT {
             Map.entry("broker", List.of("proto", "wire", "server", "raft", "archive")),
             Map.entry("embedded", List.of("proto", "wire", "server", "raft", "archive", "namesrv", "broker")));
 
-    private static final JavaClasses CLASSES = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            // Generated, thousands of them, and built without any other module of ours.
-            .withImportOption(location -> !location.contains("/io/argosy/proto/"))
-            .importPackages("io.argosy");
+    /**
+     * The production class files by path. A class file names every class that it uses, and searching for those names is
+     * much faster than importing all modules into ArchUnit.
+     */
+    private static final Map<String, String> CLASS_FILES = new TreeMap<>();
+
+    @BeforeAll
+    static void readClassPath() throws IOException {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            Path path = Path.of(entry);
+            if (path.endsWith("classes")) {
+                readClassFiles(path);
+            } else if (String.valueOf(path.getFileName()).matches("argosy-.*(?<!-tests)\\.jar")) {
+                try (FileSystem jar = FileSystems.newFileSystem(path)) {
+                    readClassFiles(jar.getPath("/"));
+                }
+            }
+        }
+    }
+
+    @AfterAll
+    static void releaseMemory() {
+        CLASS_FILES.clear();
+    }
+
+    private static void readClassFiles(Path root) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.toList()) {
+                String name = root.relativize(file).toString().replace(File.separatorChar, '/');
+                // The module proto is generated, and built without any other module.
+                if (name.matches("io/argosy/(?!proto/).*\\.class")) {
+                    CLASS_FILES.put(name, Files.readString(file, ISO_8859_1));
+                }
+            }
+        }
+    }
 
     static Stream<String> modules() {
         return ALLOWED_DEPENDENCIES.keySet().stream()
@@ -45,44 +83,38 @@ class ArchitectureIT {
     @ParameterizedTest
     @MethodSource("modules")
     void moduleHasOnlyAllowedDependencies(String module) {
-        String[] forbidden = ALLOWED_DEPENDENCIES.keySet().stream()
-                .filter(other -> !other.equals(module))
-                .filter(other ->
-                        !ALLOWED_DEPENDENCIES.getOrDefault(module, List.of()).contains(other))
-                .map(other -> "io.argosy." + other + "..")
-                .toArray(String[]::new);
-
-        assertThat(CLASSES.stream().anyMatch(type -> type.getPackageName().startsWith("io.argosy." + module)))
-                .as("classes of %s are on the class path", module)
-                .isTrue();
-        noClasses()
-                .that()
-                .resideInAPackage("io.argosy." + module + "..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(forbidden)
-                .check(CLASSES);
+        String prefix = "io/argosy/" + module + "/";
+        assertThat(usersOf(prefix, name -> name.startsWith(prefix)))
+                .as("classes of %s on the class path", module)
+                .isNotEmpty();
+        for (String other : ALLOWED_DEPENDENCIES.keySet()) {
+            if (!other.equals(module)
+                    && !ALLOWED_DEPENDENCIES.getOrDefault(module, List.of()).contains(other)) {
+                assertThat(usersOf("io/argosy/" + other + "/", name -> name.startsWith(prefix)))
+                        .as("classes of %s that use %s", module, other)
+                        .isEmpty();
+            }
+        }
     }
 
     @Test
     void onlyTheS3StoreUsesTheAwsSdk() {
-        noClasses()
-                .that()
-                .resideOutsideOfPackage("io.argosy.archive.s3")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("software.amazon..", "io.argosy.archive.s3")
-                .check(CLASSES);
+        String store = "io/argosy/archive/s3/";
+        assertThat(usersOf("software/amazon/", name -> true)).isNotEmpty().allMatch(name -> name.startsWith(store));
+        assertThat(usersOf(store, name -> !name.startsWith(store))).isEmpty();
     }
 
     @Test
     void serversAndClientDoNotUseTheRocketMqClientPackage() {
-        noClasses()
-                .that()
-                .resideOutsideOfPackage("io.argosy.chaos..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("apache.rocketmq.v2..")
-                .check(CLASSES);
+        assertThat(usersOf("apache/rocketmq/v2/", name -> !name.startsWith("io/argosy/chaos/")))
+                .isEmpty();
+    }
+
+    private static List<String> usersOf(String packagePath, Predicate<String> fileFilter) {
+        return CLASS_FILES.entrySet().stream()
+                .filter(file ->
+                        fileFilter.test(file.getKey()) && file.getValue().contains(packagePath))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 }

@@ -47,7 +47,11 @@ final class LinksTest {
         List<String> named = new ArrayList<>();
         List<String> dead = new ArrayList<>();
         for (Path source : files(SOURCE_FILE_NAME)) {
-            for (String path : matches(DOCS_PATH, Files.readString(source, StandardCharsets.ISO_8859_1))) {
+            String text = Files.readString(source, StandardCharsets.ISO_8859_1);
+            if (!text.contains("docs/")) {
+                continue; // Much faster than the pattern.
+            }
+            for (String path : matches(DOCS_PATH, text)) {
                 named.add(path);
                 if (!exists(Page.ROOT.resolve("README.md"), path)) {
                     dead.add(Page.ROOT.relativize(source) + ": " + path);
