@@ -175,6 +175,13 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
         assertThat(group.get("warnings")).isEmpty();
     }
 
+    private Instant deadlineOf(String messageId) throws IOException {
+        return Instant.parse(runOk("message explain -o json", messageId)
+                .json()
+                .get("expiresAt")
+                .asText());
+    }
+
     @Test
     void expiredMessageIsCountedAndExplained() throws IOException {
         runOk("topic create stale --queues 1 --ttl 1ms");
@@ -184,9 +191,12 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
             producer.send(Message.builder("stale", new byte[1])
                     .ttl(Duration.ofHours(1))
                     .build());
-            Instant deadline = Instant.parse(
-                    runOk("message explain -o json", id).json().get("expiresAt").asText());
-            await().until(() -> Instant.now().isAfter(deadline));
+            // The deadline of a later message shows the broker's time.
+            runOk("topic create clock --queues 1 --ttl 1ms");
+            Instant passed = deadlineOf(id).plusMillis(1);
+            await().until(() -> deadlineOf(
+                            producer.send(Message.of("clock", new byte[1])).messageId())
+                    .isAfter(passed));
             runOk("consume stale --group discarder --count 1");
 
             await().untilAsserted(
