@@ -72,8 +72,11 @@ ensure_toolchain
 . scripts/jvm.sh
 use_utf8_locale || true
 # In a virtual machine, huge pages save a tenth of the CPU time.
-options+=("-Dargosy.jvmFlags=$(huge_pages_flag)")
-export MAVEN_OPTS="$(huge_pages_flag) ${MAVEN_OPTS:-}"
+test_flags=$(huge_pages_flag)
+export MAVEN_OPTS="$test_flags ${MAVEN_OPTS:-}"
+# With one CPU, RocketMQ's gRPC client can deadlock (docs/guides/transactions.md).
+[ "$cores" -gt 1 ] || test_flags+=" -XX:ActiveProcessorCount=2"
+options+=("-Dargosy.jvmFlags=$test_flags" "-Dargosy.cores=$cores")
 logs=target/verify
 mkdir -p "$logs"
 rm -f "$logs"/*.passed

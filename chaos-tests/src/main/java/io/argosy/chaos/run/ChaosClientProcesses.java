@@ -152,6 +152,10 @@ final class ChaosClientProcesses implements AutoCloseable {
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName()));
+        if (library == ClientLibrary.OFFICIAL) {
+            // This client has one response thread per CPU, and a transaction status check can block one per session.
+            command.add(1, "-XX:ActiveProcessorCount=8");
+        }
         command.addAll(List.of("--endpoints=" + work.endpoints, "--facts=" + facts, "--number=" + number));
         command.addAll(options);
         return start(new ProcessBuilder(command), library, number);

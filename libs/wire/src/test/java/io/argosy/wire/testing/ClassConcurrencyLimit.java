@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
  */
 public final class ClassConcurrencyLimit implements BeforeAllCallback {
 
-    private static final int PERMITS = 2 * Runtime.getRuntime().availableProcessors();
+    private static final int PERMITS = 2 * Integer.getInteger("argosy.cores", 1);
 
     /** Nested and concurrent classes of this JVM share one permit. */
     private static int runningClasses;
