@@ -203,17 +203,17 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         this.lifecycle = lifecycle;
         newDevRestore(directory, ports).installRestoredData();
         NamesrvConfig defaults = NamesrvConfig.forEmbeddedServer(secretFile);
+        NamesrvConfig namesrv = new NamesrvConfig(
+                hosts.listen(ports.namesrvAt(0)),
+                ports.namesrvAt(1),
+                hosts.listen(ports.namesrvAt(2)),
+                secretFile,
+                defaults.scanInterval(),
+                defaults.routeExpiry(),
+                TLS_CONFIG,
+                defaults.remotingEnabled());
         lifecycle.add(
-                "name server",
-                Namesrv.start(new NamesrvConfig(
-                        hosts.listen(ports.namesrvAt(0)),
-                        ports.namesrvAt(1),
-                        hosts.listen(ports.namesrvAt(2)),
-                        secretFile,
-                        defaults.scanInterval(),
-                        defaults.routeExpiry(),
-                        TLS_CONFIG,
-                        defaults.remotingEnabled())));
+                "name server", purpose == Purpose.TESTS ? Namesrv.startForNewCluster(namesrv) : Namesrv.start(namesrv));
         for (int group = 1; group <= ports.groups(); group++) {
             groups.add(startGroup(replicaConfigs(group, directory, secretFile, ports, hosts, purpose), fatalErrors));
         }

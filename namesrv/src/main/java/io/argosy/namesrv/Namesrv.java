@@ -68,21 +68,25 @@ public final class Namesrv implements AutoCloseable {
      * @throws ServerStartException if the secret cannot be read or a port cannot be bound; nothing is left running
      */
     public static Namesrv start(NamesrvConfig config) {
-        return ComponentLifecycle.start(lifecycle -> start(config, lifecycle));
+        // No broker can have registered before at a port that is chosen at random (port 0).
+        boolean newCluster = config.registrationAddress().port() == 0;
+        return ComponentLifecycle.start(lifecycle -> start(config, newCluster, lifecycle));
     }
 
-    private static Namesrv start(NamesrvConfig config, ComponentLifecycle lifecycle) {
+    /** Like {@link #start}, for an address that no running broker uses. Accepts new broker groups immediately. */
+    public static Namesrv startForNewCluster(NamesrvConfig config) {
+        return ComponentLifecycle.start(lifecycle -> start(config, true, lifecycle));
+    }
+
+    private static Namesrv start(NamesrvConfig config, boolean newCluster, ComponentLifecycle lifecycle) {
         LongSupplier nanoClock = System::nanoTime;
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("namesrv", ServerVersion.current()));
         ReadinessChecks readiness = new ReadinessChecks();
         MetricsAndHealthServer ops =
                 lifecycle.add("ops", MetricsAndHealthServer.start(config.opsAddress(), metrics, readiness));
         // After a restart, the route table accepts no new broker group for a few seconds, so that the known ones can
-        // reclaim their names first. Skip that wait if the port is chosen at random (port 0), because no broker can
-        // have registered there before.
-        OptionalLong startNanos = config.registrationAddress().port() == 0
-                ? OptionalLong.empty()
-                : OptionalLong.of(nanoClock.getAsLong());
+        // reclaim their names first.
+        OptionalLong startNanos = newCluster ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.routeExpiry(), startNanos);
         metrics.registerGauge(
                 "argosy.namesrv.groups", "Broker groups that have a route (name server only)", table::liveGroupCount);

@@ -19,7 +19,7 @@ public final class StandaloneNameServer {
 
     public static Namesrv start(DevPorts ports, Path secret) throws Exception {
         NamesrvConfig defaults = NamesrvConfig.forEmbeddedServer(secret);
-        return Namesrv.start(new NamesrvConfig(
+        return Namesrv.startForNewCluster(new NamesrvConfig(
                 ports.namesrvAt(0),
                 ports.namesrvAt(1),
                 ports.namesrvAt(2),
