@@ -6,6 +6,7 @@ import io.argosy.admin.RetryingClusterClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.QueueRef;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -26,12 +27,12 @@ public final class TopicRouteWaiter {
         String where = place.group().name();
         int queues = place.response().getQueueCount();
         long startNanos = System.nanoTime();
-        while (!hasRoute(cluster, topic, where, queues) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
+        while (!isWaitOver(cluster, topic, where, queues) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
             LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
-    private static boolean hasRoute(ClusterConnectionConfig cluster, String topic, String where, int queues) {
+    private static boolean isWaitOver(ClusterConnectionConfig cluster, String topic, String where, int queues) {
         // Use a new client for each check, because clients cache routes.
         try (RetryingClusterClient client = cluster.client()) {
             int last = client.requestOnce(asked -> asked.queues(topic)).stream()
@@ -41,8 +42,9 @@ public final class TopicRouteWaiter {
                     .max()
                     .orElse(-1);
             return last == queues - 1;
-        } catch (ArgosyException notYet) {
-            return false;
+        } catch (ArgosyException e) {
+            // With access control, brokers deny route lookups to a caller that has only the cluster secret.
+            return e.code() == Code.UNAUTHORIZED_VALUE || e.code() == Code.FORBIDDEN_VALUE;
         }
     }
 }
