@@ -21,6 +21,7 @@ import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -278,6 +279,7 @@ final class RejectedChangesTest {
     }
 
     @Test
+    @LongRun
     void lastVoterCannotBeRemoved() {
         int leader = awaitLeader();
         runOk("remove --replica " + (leader % 3 + 1));

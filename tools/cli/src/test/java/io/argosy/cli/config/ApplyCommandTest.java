@@ -336,6 +336,7 @@ final class ApplyCommandTest {
     }
 
     @Test
+    @LongRun
     void pruneKeepsATopicInUseEvenIfTheClientsTopicListIsTruncated() throws IOException {
         List<String> topics =
                 IntStream.rangeClosed(10, 30).mapToObj(n -> "many-" + n).toList();

@@ -7,15 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.admin.AdminClient;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.UnhealthyCluster;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.ClusterDescription;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Filter;
 import io.argosy.client.Message;
@@ -24,9 +21,6 @@ import io.argosy.client.PushConsumer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.embedded.DevCluster;
-import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.DeleteGroupRequest;
-import io.argosy.proto.v1.GaugeValue;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -36,26 +30,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Runs the commands that change topics and consumer groups against three replicas. */
+/** Runs the commands that change topics and consumer groups. The long run uses three replicas. */
 final class SettingsCommandsTest extends ClusterPerClass {
 
     @Override
     protected DevCluster newCluster() {
-        return TestClusters.start(directory);
-    }
-
-    @Test
-    void raftFeaturesCommandShowsTheFeatureLevelOfEachReplica() throws IOException {
-        JsonNode features = run("raft features -o json").json();
-
-        assertThat(features.get("replicas"))
-                .hasSize(3)
-                .allSatisfy(
-                        replica -> assertThat(replica.get("problem").asText()).isEmpty());
-        assertThat(features.get("features").get(0).get("name").asText()).isEqualTo("settings");
-        assertThat(features.get("features").get(0).get("on").asBoolean()).isTrue();
-        run("raft features")
-                .assertOutContains("group g1 is at feature level " + Feature.LEVEL_SUPPORTED, "settings", "on");
+        return LongRun.ENABLED ? TestClusters.start(directory) : super.newCluster();
     }
 
     @Test
@@ -150,22 +130,6 @@ final class SettingsCommandsTest extends ClusterPerClass {
         }
     }
 
-    /** Renaming a gauge would silently disable its health check. */
-    @Test
-    void replicasReportTheGaugesThatHealthChecksUse() {
-        try (AdminClient admin = adminClient()) {
-            List<GaugeValue> gauges =
-                    admin.describeBrokerGroup(admin.groups().get(0)).getGaugesList();
-
-            assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(UnhealthyCluster.GAUGES);
-            assertThat(gauges)
-                    .filteredOn(gauge -> gauge.getName().contains("follower"))
-                    .extracting(GaugeValue::getLabel)
-                    .hasSize(2)
-                    .isSubsetOf("1", "2", "3");
-        }
-    }
-
     @Test
     void groupSeeksBackAndForwardWhileItsConsumerRuns() throws IOException {
         run("topic create walks --queues 1");
@@ -194,22 +158,6 @@ final class SettingsCommandsTest extends ClusterPerClass {
         }
         run("group seek walkers walks").assertExitCode(CliExitCodes.USAGE);
         run("group seek walkers nosuch --to-latest").assertErrContains("there is no topic nosuch");
-    }
-
-    /** Tools send to the leader first, but leadership may have moved by then. */
-    @Test
-    void followerForwardsLeaderOnlyRequests() {
-        try (AdminClient admin = adminClient()) {
-            ClusterDescription.Group group = admin.groups().get(0);
-            for (ClusterDescription.Replica replica : group.replicas()) {
-                String name = "passed-on-" + replica.replicaId();
-                var create = ConfigureGroupRequest.newBuilder().setName(name).setCreate(true);
-                var delete = DeleteGroupRequest.newBuilder().setName(name);
-                admin.sendRequestTo(replica.adminAddress(), stub -> stub.configureGroup(create.build()));
-                admin.sendRequestTo(replica.adminAddress(), stub -> stub.deleteGroup(delete.build()));
-                run("group describe", name).assertErrContains("there is no consumer group " + name);
-            }
-        }
     }
 
     @Test

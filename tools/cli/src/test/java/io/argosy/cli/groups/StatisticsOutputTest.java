@@ -7,18 +7,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.AdminClient;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.embedded.DevCluster;
-import io.argosy.proto.v1.ListGroupsRequest;
-import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -38,7 +35,7 @@ final class StatisticsOutputTest extends ClusterPerClass {
 
     @Override
     protected DevCluster newCluster() {
-        return TestClusters.start(directory);
+        return LongRun.ENABLED ? TestClusters.start(directory) : super.newCluster();
     }
 
     @BeforeAll
@@ -212,23 +209,6 @@ final class StatisticsOutputTest extends ClusterPerClass {
                 .isSortedAccordingTo(Comparator.reverseOrder())
                 .contains(2L);
         run("topic list --sort size").assertExitCode(CliExitCodes.USAGE);
-    }
-
-    /** Followers forward the request. */
-    @Test
-    void everyReplicaReportsTheSameStatisticsAsTheLeader() {
-        produce("asked", 1);
-        run("consume asked --group askers --count 1");
-        try (AdminClient admin = adminClient()) {
-            List<Replica> replicas = admin.groups().get(0).replicas();
-
-            assertThat(replicas).hasSize(3).allSatisfy(replica -> {
-                var request = ListGroupsRequest.newBuilder().setFigures(true).build();
-                ListGroupsResponse response =
-                        admin.sendRequestTo(replica.adminAddress(), stub -> stub.listGroups(request));
-                assertThat(response.getFiguresCount()).isPositive().isEqualTo(response.getGroupsCount());
-            });
-        }
     }
 
     @Test

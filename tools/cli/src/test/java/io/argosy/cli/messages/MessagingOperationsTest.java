@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Inspects and changes transactions, delayed messages, failing messages and queues while clients run. */
@@ -83,14 +84,21 @@ final class MessagingOperationsTest extends ClusterPerClass {
     @Test
     @SuppressWarnings("try") // The resource works in the background.
     void transactionCheckGoesToAnotherProducerOfTheTopic() throws IOException {
+        AtomicBoolean checked = new AtomicBoolean();
         try (Producer other = client.producer()
-                .transactionChecker(message -> TransactionDecision.COMMIT, "refunds")
+                .transactionChecker(
+                        message -> {
+                            checked.set(true);
+                            return TransactionDecision.COMMIT;
+                        },
+                        "refunds")
                 .build()) {
             try (ArgosyClient dying = TestClusters.client(cluster.endpoints());
                     Producer producer = dying.producer().build()) {
                 producer.sendInTransaction(message("refunds", "by one that died"));
             }
 
+            await().atMost(TIMEOUT).untilTrue(checked);
             await().atMost(TIMEOUT).until(() -> consumeAll("refunds").contains("by one that died"));
             assertThat(openTransactions("refunds")).isEmpty();
         }

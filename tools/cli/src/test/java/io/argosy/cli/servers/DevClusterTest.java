@@ -6,12 +6,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.admin.AdminClient;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
+import io.argosy.cli.UnhealthyCluster;
 import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -22,6 +28,11 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.embedded.DevCluster;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.GaugeValue;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.raft.node.FatalErrorHandler;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -251,6 +262,69 @@ final class DevClusterTest extends ClusterPerClass {
                 client.describeCluster().groups().get(0).replicas().get(0).adminAddress();
 
         assertThat(run("raft bootstrap --admin", admin).out()).startsWith("group exists already: ");
+    }
+
+    @Test
+    void raftFeaturesCommandShowsTheFeatureLevelOfEachReplica() throws IOException {
+        JsonNode features = run("raft features -o json").json();
+
+        assertThat(features.get("replicas"))
+                .hasSize(3)
+                .allSatisfy(
+                        replica -> assertThat(replica.get("problem").asText()).isEmpty());
+        assertThat(features.get("features").get(0).get("name").asText()).isEqualTo("settings");
+        assertThat(features.get("features").get(0).get("on").asBoolean()).isTrue();
+        run("raft features")
+                .assertOutContains("group g1 is at feature level " + Feature.LEVEL_SUPPORTED, "settings", "on");
+    }
+
+    /** Renaming a gauge would silently disable its health check. */
+    @Test
+    void replicasReportTheGaugesThatHealthChecksUse() {
+        try (AdminClient admin = adminClient()) {
+            List<GaugeValue> gauges =
+                    admin.describeBrokerGroup(admin.groups().get(0)).getGaugesList();
+
+            assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(UnhealthyCluster.GAUGES);
+            assertThat(gauges)
+                    .filteredOn(gauge -> gauge.getName().contains("follower"))
+                    .extracting(GaugeValue::getLabel)
+                    .hasSize(2)
+                    .isSubsetOf("1", "2", "3");
+        }
+    }
+
+    /** Tools send to the leader first, but leadership may have moved by then. */
+    @Test
+    void followerForwardsLeaderOnlyRequests() {
+        try (AdminClient admin = adminClient()) {
+            ClusterDescription.Group group = admin.groups().get(0);
+            for (ClusterDescription.Replica replica : group.replicas()) {
+                String name = "passed-on-" + replica.replicaId();
+                var create = ConfigureGroupRequest.newBuilder().setName(name).setCreate(true);
+                var delete = DeleteGroupRequest.newBuilder().setName(name);
+                admin.sendRequestTo(replica.adminAddress(), stub -> stub.configureGroup(create.build()));
+                admin.sendRequestTo(replica.adminAddress(), stub -> stub.deleteGroup(delete.build()));
+                run("group describe", name).assertErrContains("there is no consumer group " + name);
+            }
+        }
+    }
+
+    /** Followers forward the request. */
+    @Test
+    void everyReplicaReportsTheSameStatisticsAsTheLeader() {
+        runOk("produce asked -m x");
+        run("consume asked --group askers --count 1");
+        try (AdminClient admin = adminClient()) {
+            List<Replica> replicas = admin.groups().get(0).replicas();
+
+            assertThat(replicas).hasSize(3).allSatisfy(replica -> {
+                var request = ListGroupsRequest.newBuilder().setFigures(true).build();
+                ListGroupsResponse response =
+                        admin.sendRequestTo(replica.adminAddress(), stub -> stub.listGroups(request));
+                assertThat(response.getFiguresCount()).isPositive().isEqualTo(response.getGroupsCount());
+            });
+        }
     }
 
     @Test

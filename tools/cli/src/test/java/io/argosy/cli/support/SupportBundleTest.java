@@ -112,6 +112,8 @@ final class SupportBundleTest extends ClusterPerClass {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
+                        "-Dkeystore.pkcs12.keyPbeIterationCount=1",
                         "-Duser.home=" + directory,
                         "-cp",
                         System.getProperty("java.class.path"),

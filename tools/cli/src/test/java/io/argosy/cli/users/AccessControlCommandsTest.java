@@ -17,6 +17,7 @@ import io.argosy.client.Producer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,11 +35,11 @@ final class AccessControlCommandsTest {
     private Path directory;
 
     @AutoClose
+    @SuppressWarnings("NullAway.Init") // Each test starts its cluster.
     private OperatedCluster cluster;
 
-    @BeforeEach
-    void start() {
-        cluster = OperatedCluster.start(directory);
+    private OperatedCluster startSmallCluster() {
+        return LongRun.ENABLED ? OperatedCluster.start(directory) : OperatedCluster.startWithOneReplica(directory);
     }
 
     private ArgosyClient client(String user, String secret) {
@@ -71,6 +71,7 @@ final class AccessControlCommandsTest {
 
     @Test
     void accessControlIsEnabledLiveWithoutRejectingARequest() throws IOException {
+        cluster = OperatedCluster.start(directory);
         assertThat(cluster.runOk("cluster access").out()).startsWith("off: ");
         cluster.run("cluster access on").assertErrContains("argosy cluster access log");
         cluster.run("cluster access on --yes").assertErrContains("superuser");
@@ -131,6 +132,7 @@ final class AccessControlCommandsTest {
 
     @Test
     void browsingRequiresPermissionOnlyOnTheBrowsedResource() throws IOException {
+        cluster = startSmallCluster();
         cluster.runOk("user create root --superuser");
         String secret = cluster.runOk("user create shop -o json").text("secret");
         String secretFile =
@@ -155,6 +157,7 @@ final class AccessControlCommandsTest {
 
     @Test
     void secretRotatesWithoutOutageAndTheCliCanLogInAsAUser() throws IOException {
+        cluster = startSmallCluster();
         Path given = Files.writeString(directory.resolve("given"), "what its clients have\n");
         cluster.runOk("user create root --superuser --secret-from", given.toString());
         cluster.runOk("user create second --superuser");
