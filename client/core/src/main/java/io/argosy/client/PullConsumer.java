@@ -13,7 +13,6 @@ import io.argosy.client.internal.queues.QueueAssignmentPoller;
 import io.argosy.client.internal.queues.TopicSubscriptions;
 import io.argosy.proto.v1.ShareStrategy;
 import io.argosy.proto.v2.QueryOffsetPolicy;
-import io.argosy.proto.v2.UpdateOffsetResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -241,14 +240,20 @@ public final class PullConsumer implements AutoCloseable {
 
     /**
      * Commits the {@link #position} of every assigned queue for the consumer group, and blocks until that is durable.
+     *
+     * @throws ArgosyException if a commit fails, for example because its queue has meanwhile moved to another consumer
      */
     public void commit() {
-        List<CompletableFuture<UpdateOffsetResponse>> responses = new ArrayList<>();
-        buffer.committablePositions()
-                .forEach((queue, position) -> responses.add(offsets.commit(
-                        queue, position.offset(), position.brokerGroupUuid(), offsets.defaultTimeout())));
-        responses.forEach(ArgosyClient::await);
+        commitAsync().forEach(ArgosyClient::await);
         subscriptions.onCommitted();
+    }
+
+    List<CompletableFuture<?>> commitAsync() {
+        List<CompletableFuture<?>> responses = new ArrayList<>();
+        buffer.committablePositions()
+                .forEach((queue, position) ->
+                        responses.add(subscriptions.commit(queue, position.offset(), position.brokerGroupUuid())));
+        return responses;
     }
 
     /**
@@ -262,7 +267,7 @@ public final class PullConsumer implements AutoCloseable {
         if (subscriptions.topics().contains(queue.topic()) && !assigned().contains(queue)) {
             throw new IllegalStateException("another consumer of the group now reads " + queue);
         }
-        ArgosyClient.await(offsets.commit(queue, offset, buffer.groupUuid(queue), offsets.defaultTimeout()));
+        ArgosyClient.await(subscriptions.commit(queue, offset, buffer.groupUuid(queue)));
     }
 
     /** Returns the consumer group's committed offset, or empty if the group has never committed one for this queue. */

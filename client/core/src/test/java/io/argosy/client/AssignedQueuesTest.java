@@ -90,6 +90,9 @@ final class AssignedQueuesTest extends SimulationFixture {
                 MessagingServiceGrpc.getQueryOffsetMethod(),
                 request -> QueryOffsetResponse.newBuilder().setStatus(OK).build());
         server.registerUnaryMethod(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
+            if (!status.equals(OK)) {
+                return UpdateOffsetResponse.newBuilder().setStatus(status).build();
+            }
             events.add("committed " + request.getMessageQueue().getId() + " at " + request.getOffset());
             committedOffsets.put(request.getMessageQueue().getId(), request.getOffset());
             return UpdateOffsetResponse.newBuilder().setStatus(OK).build();
@@ -181,6 +184,28 @@ final class AssignedQueuesTest extends SimulationFixture {
         pollFor(consumer, Duration.ofSeconds(8));
         assertThat(queueIds(consumer.assigned())).containsExactly(0, 1);
         assertThat(committedOffsets).isEmpty();
+    }
+
+    @Test
+    void commitIsNotRetriedAfterTheQueueIsLost() {
+        assignedQueueIds = Set.of(0);
+        PullConsumer consumer = subscribedConsumer();
+        pollFor(consumer, Duration.ofSeconds(1));
+        status = Status.newBuilder().setCode(Code.HA_NOT_AVAILABLE).build();
+        pollFor(consumer, Duration.ofSeconds(4));
+
+        List<CompletableFuture<?>> commits = consumer.commitAsync();
+        time.awaitWithin(Duration.ofSeconds(5), () -> consumer.assigned().isEmpty());
+        time.advance(Duration.ofMillis(100));
+        committedOffsets.put(0, 7L);
+        status = OK;
+        time.advance(Duration.ofSeconds(10));
+
+        assertThat(committedOffsets).as("the commit of the next owner").containsEntry(0, 7L);
+        assertThat(commits.get(0))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("no longer owns the queue");
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -162,9 +163,27 @@ public final class ClusterLink implements AutoCloseable {
             String what,
             Duration timeout,
             Function<R, io.argosy.proto.v2.Status> status) {
+        return request(target, method, request, caller, what, timeout, status, () -> false);
+    }
+
+    /** @param abandoned tested before each attempt; if it is true, the request fails as it does after the timeout */
+    public <Q, R> CompletableFuture<R> request(
+            RequestTarget target,
+            MethodDescriptor<Q, R> method,
+            Q request,
+            RequestHeaderSigner caller,
+            String what,
+            Duration timeout,
+            Function<R, io.argosy.proto.v2.Status> status,
+            BooleanSupplier abandoned) {
         CompletableFuture<R> result = new CompletableFuture<>();
         call(target, method, request, caller, what, nanoTime() + timeout.toNanos(), status, new ResponseCallback<R>() {
             private boolean unknownOutcome;
+
+            @Override
+            public boolean isAbandoned() {
+                return abandoned.getAsBoolean();
+            }
 
             @Override
             public void onUnknownOutcome() {

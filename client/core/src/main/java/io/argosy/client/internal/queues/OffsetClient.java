@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** The RPCs that commit and read a consumer group's offsets, and look up the offsets of a queue. Thread-safe. */
 public final class OffsetClient {
@@ -45,9 +46,10 @@ public final class OffsetClient {
      * Commits an offset, unless the queue's broker group has been restored or recreated since the offset was read.
      *
      * @param groupUuid the UUID that the broker group had then; empty to commit in any case
+     * @param abandoned prevents further attempts once it is true
      */
-    public CompletableFuture<UpdateOffsetResponse> commit(
-            QueueRef queue, long offset, ByteString groupUuid, Duration timeout) {
+    CompletableFuture<UpdateOffsetResponse> commit(
+            QueueRef queue, long offset, ByteString groupUuid, Duration timeout, BooleanSupplier abandoned) {
         return link.request(
                 new RequestTarget.Group(queue.group()),
                 MessagingServiceGrpc.getUpdateOffsetMethod(),
@@ -59,7 +61,8 @@ public final class OffsetClient {
                 signer.withExpectedBrokerGroup(queue.group(), groupUuid),
                 "committing offset " + offset + " of " + queue,
                 timeout,
-                UpdateOffsetResponse::getStatus);
+                UpdateOffsetResponse::getStatus,
+                abandoned);
     }
 
     /** Returns the committed offset, or empty if the consumer group has never committed one. */

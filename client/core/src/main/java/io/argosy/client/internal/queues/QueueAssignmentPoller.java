@@ -23,9 +23,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -123,8 +124,8 @@ public final class QueueAssignmentPoller {
     private final AssignmentOwner owner;
     private final String description;
 
-    // This consumer's queues, by queue ID. Guarded by this object's monitor.
-    private final Map<Integer, OwnedQueue> ownedQueuesById = new TreeMap<>();
+    // This consumer's queues, by queue ID. Changed only under this object's monitor.
+    private final Map<Integer, OwnedQueue> ownedQueuesById = new ConcurrentSkipListMap<>();
     private final Set<QueueRef> lostQueues = new HashSet<>();
     private CompletableFuture<Void> pendingQueueRelease = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
@@ -407,12 +408,27 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Commits an offset. Retries stop once this consumer has been out of contact with the leader long enough to lose
-     * the queue. Another consumer may then have committed a later offset.
+     * Commits an offset, but sends no attempt after this consumer has lost the queue, for example during a long pause
+     * of its process. Such an attempt could overwrite the offset of the next owner.
      */
+    CompletableFuture<?> commitWhileOwned(QueueRef queue, long offset, ByteString groupUuid, Duration timeout) {
+        OwnedQueue hold = ownedQueuesById.get(queue.queueId());
+        BooleanSupplier lost = () -> hold == null || link.nanoTime() - leaseEndNanos >= 0 || !isStillOwned(hold);
+        return offsets.commit(queue, offset, groupUuid, timeout, lost)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        failure instanceof CallFailure call && !call.isRejection() && lost.getAsBoolean()
+                                ? new CallFailure(
+                                        call.kind(),
+                                        call.code(),
+                                        "committing offset " + offset + " of " + queue
+                                                + " ended, because this consumer no longer owns the queue: continue to poll")
+                                : failure));
+    }
+
+    /** Commits the offset of a revoked queue. The future never fails. */
     private CompletableFuture<?> commit(QueueRef queue, long offset, ByteString groupUuid) {
         Duration left = Duration.ofNanos(Math.max(1, leaseEndNanos - link.nanoTime()));
-        return offsets.commit(queue, offset, groupUuid, left).handle((done, failure) -> {
+        return commitWhileOwned(queue, offset, groupUuid, left).handle((done, failure) -> {
             if (failure != null) {
                 log.warn(
                         "offset not committed: the next consumer will receive duplicates queue={} offset={} reason={}",

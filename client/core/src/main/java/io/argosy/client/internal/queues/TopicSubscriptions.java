@@ -1,5 +1,6 @@
 package io.argosy.client.internal.queues;
 
+import com.google.protobuf.ByteString;
 import io.argosy.client.QueueRef;
 import io.argosy.client.RebalanceListener;
 import io.argosy.client.ReceivedMessage;
@@ -159,6 +160,14 @@ public final class TopicSubscriptions {
         if (!topics.isEmpty()) {
             messages.forEach(message -> firstUnprocessedOffsets.putIfAbsent(message.queue(), message.queueOffset()));
         }
+    }
+
+    /** Commits an offset. The queue of a subscribed topic is committed only while this consumer owns it. */
+    public CompletableFuture<?> commit(QueueRef queue, long offset, ByteString groupUuid) {
+        QueueAssignmentPoller poller = pollers.get(new AssignmentKey(queue.topic(), queue.group()));
+        return poller == null
+                ? offsets.commit(queue, offset, groupUuid, offsets.defaultTimeout(), () -> false)
+                : poller.commitWhileOwned(queue, offset, groupUuid, offsets.defaultTimeout());
     }
 
     /** Records that the application has committed all polled messages. */
