@@ -224,17 +224,23 @@ final class RemotingClientSessions implements RemotingClientState {
 
         identity = Optional.of(now);
         clients.sessionsByClient.put(now, this);
-        AtomicInteger left = new AtomicInteger(settings.size());
+        // A join can outlast the response. It must not retain the body, which no memory limit covers by then.
+        var pending = new AtomicReference<>(Optional.of(request));
+        int groupCount = settings.size();
+        AtomicInteger left = new AtomicInteger(groupCount);
         Queue<RejectedException> problems = new ConcurrentLinkedQueue<>();
         Consumer<Optional<RejectedException>> onResult = problem -> {
             problem.ifPresent(problems::add);
             if (left.decrementAndGet() > 0) {
                 return;
             }
-            if (problems.size() < settings.size()) {
-                request.respondOk(); // At least one group was accepted. A rejected group gets its error when it pulls.
+            Optional<RemotingRequest> unanswered = pending.getAndSet(Optional.empty());
+            if (problems.size() < groupCount) {
+                // At least one group was accepted. A rejected group gets its error when it pulls.
+                unanswered.ifPresent(RemotingRequest::respondOk);
             } else {
-                request.respond(problems.element().code, problems.element().reason());
+                RejectedException first = problems.element();
+                unanswered.ifPresent(heartbeat -> heartbeat.respond(first.code, first.reason()));
             }
         };
         settings.forEach((group, groupSettings) -> {
@@ -254,7 +260,8 @@ final class RemotingClientSessions implements RemotingClientState {
         if (settings.isEmpty()) {
             request.respondOk();
         } else if (!request.isAnswered()) {
-            respondBeforeClientTimeout(request);
+            request.whenResponseWritten(() -> pending.set(Optional.empty()));
+            respondBeforeClientTimeout(pending);
         }
     }
 
@@ -262,10 +269,7 @@ final class RemotingClientSessions implements RemotingClientState {
      * Limits a heartbeat's wait for the leader. After a timeout, a Java client closes the connection without failing
      * its pulls, which stalls them for 30 s. A consumer that joins after the response is told to rebalance.
      */
-    private void respondBeforeClientTimeout(RemotingRequest heartbeat) {
-        // The timer must not retain the body, which no memory limit covers after the response.
-        var pending = new AtomicReference<>(Optional.of(heartbeat));
-        heartbeat.whenResponseWritten(() -> pending.set(Optional.empty()));
+    private void respondBeforeClientTimeout(AtomicReference<Optional<RemotingRequest>> pending) {
         connection.schedule(
                 HEARTBEAT_WAIT_NANOS, () -> pending.getAndSet(Optional.empty()).ifPresent(RemotingRequest::respondOk));
     }
@@ -543,7 +547,7 @@ final class RemotingClientSessions implements RemotingClientState {
                         if (joins) {
                             join(request, problem, onResult);
                         } else if (problem.isEmpty() && settings.hasSubscription()) {
-                            changeSubscription(heartbeat, settings.getSubscription(), onResult);
+                            changeSubscription(request, settings.getSubscription(), onResult);
                         } else {
                             onResult.accept(problem);
                         }
