@@ -385,12 +385,13 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
-    /** The ordinary run reads the data of every level, but serves only the oldest level and the two newest. */
+    /** The ordinary run reads the data of every level, but serves only levels 1 and 16 and the two newest. */
     static List<GoldenVersion> servedVersions() {
         GoldenVersion[] all = GoldenVersion.values();
         return LongRun.ENABLED
                 ? List.of(all)
-                : List.of(GoldenVersion.LEVEL_1_ASYNC, all[all.length - 2], all[all.length - 1]);
+                : List.of(
+                        GoldenVersion.LEVEL_1_ASYNC, GoldenVersion.LEVEL_16, all[all.length - 2], all[all.length - 1]);
     }
 
     @ParameterizedTest

@@ -252,6 +252,7 @@ class TenantsTest {
                         .setDelays(ConfigureGroupRequest.Delays.newBuilder().addMillis(1000))
                         .build())
                 .getStatus());
+        cluster.awaitApplied();
     }
 
     @Test

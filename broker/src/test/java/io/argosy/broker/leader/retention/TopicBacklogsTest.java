@@ -387,7 +387,7 @@ class TopicBacklogsTest {
 
     /** The second replica applies in other batches, restarts and installs snapshots. The level rises on the way. */
     @ParameterizedTest
-    @Seeds(ordinary = 1, longRun = 3)
+    @Seeds(ordinary = 2, longRun = 3)
     void replicasAgreeAndStoredBytesAddUpToTheLog(long seed, @TempDir Path directory) throws IOException {
         Random random = new Random(seed);
         int topics = seed == 1 ? 2 : 80;
