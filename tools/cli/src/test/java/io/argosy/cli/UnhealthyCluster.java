@@ -368,7 +368,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         if (request instanceof DescribeGroupRequest group && group.getName().equals("fails")) {
             return Optional.of(DescribeGroupResponse.newBuilder()
                     .addFailures(GroupFailure.getDefaultInstance())
-                    .addFailing(FailingMessage.getDefaultInstance())
+                    .addFailing(FailingMessage.newBuilder().setAttempts(2))
                     .build());
         }
         if (request instanceof DescribeGroupRequest group && group.getName().equals("filtered")) {
