@@ -59,7 +59,7 @@ public record ReplicatedState(
                 topicId -> topics.topic(topicId).isPresent(),
                 queues,
                 new DeletionCounts(topics, queues, () -> features.isOn(Feature.DELETION_COUNTS)),
-                () -> features.isOn(Feature.ACK_TIMEOUT));
+                features::isOn);
         features.onEnable(Feature.DELETION_COUNTS, progress::restartDeletionCounts);
         queues.setExactExpiryCondition(() -> features.isOn(Feature.DELETION_COUNTS));
         topics.onDelete(progress::onTopicDeleted);

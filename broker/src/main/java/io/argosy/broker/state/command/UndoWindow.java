@@ -8,7 +8,7 @@ import java.time.Duration;
  */
 public final class UndoWindow {
 
-    /** How long a deleted topic or consumer group can be restored. */
+    /** How long a deleted topic or consumer group can be restored. Another value needs a feature level. */
     public static final Duration UNDELETE_PERIOD = Duration.ofDays(1);
 
     /**

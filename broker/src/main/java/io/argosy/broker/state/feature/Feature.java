@@ -178,7 +178,9 @@ public enum Feature {
     /** SQL filters can use {@code MATCHES}. An older leader would drop a stored filter that contains it. */
     TAG_PATTERNS(18, "MATCHES in SQL filters"),
     /** The message IDs that named producers choose are deduplicated for the topic's deduplication window. */
-    CHOSEN_MESSAGE_IDS(18, "deduplication of message IDs that the application chooses");
+    CHOSEN_MESSAGE_IDS(18, "deduplication of message IDs that the application chooses"),
+    /** Settings that are copied from another broker group do not recreate a consumer group that was deleted later. */
+    DELETION_PRECEDENCE(18, "deletions of consumer groups take precedence over copied settings");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredGroup;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
@@ -36,7 +37,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -64,7 +64,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final IntPredicate topicVisible;
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
-    private final BooleanSupplier ackTimeoutsEnabled;
+    private final Predicate<Feature> featureEnabled;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
@@ -99,7 +99,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * @param topicVisible whether a topic id exists and is not soft-deleted; only such topics report lag and failing
      *     messages
      * @param offsetRanges the first and end offsets of each queue, used to report lag to operators
-     * @param ackTimeoutsEnabled whether the acknowledgement timeout feature is enabled, as of the log entry being applied
+     * @param featureEnabled whether a feature is enabled, as of the log entry being applied
      */
     public ConsumerGroupTable(
             StateStore store,
@@ -107,8 +107,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             IntPredicate topicVisible,
             QueueOffsetRanges offsetRanges,
             DeletionCounts deletionCounts,
-            BooleanSupplier ackTimeoutsEnabled) {
-        this.ackTimeoutsEnabled = ackTimeoutsEnabled;
+            Predicate<Feature> featureEnabled) {
+        this.featureEnabled = featureEnabled;
         this.topicExists = topicExists;
         this.topicVisible = topicVisible;
         this.offsetRanges = offsetRanges;
@@ -202,6 +202,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private synchronized void configure(ConfigureConsumerGroup command, long entryTimeMillis) {
         boolean isNew = !groups.containsKey(command.name());
         if (isNew) {
+            // The leader may have proposed the copy while the deletion was not applied yet.
+            if (command.copiedFromOtherBrokerGroup()
+                    && featureEnabled.test(Feature.DELETION_PRECEDENCE)
+                    && wasDeletedAfter(command.name(), command.settings())) {
+                return;
+            }
             create(command.name(), entryTimeMillis);
         }
         Group group = Objects.requireNonNull(groups.get(command.name()));
@@ -236,7 +242,16 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return groups.containsKey(name)
                 ? theirs.isNewerThan(settings(name))
                 : theirs.differsFromDefaults(nowMillis)
-                        && theirs.changedMillis() > tombstoneMillisByGroup.getOrDefault(name, -1L);
+                        && theirs.changedMillis() > tombstoneMillisByGroup.getOrDefault(name, -1L)
+                        && !wasDeletedAfter(name, theirs);
+    }
+
+    /** Returns whether a consumer group of this name was soft-deleted after the given settings were made. */
+    private boolean wasDeletedAfter(String name, ConsumerGroupSettings settings) {
+        long deadlineMillis = settings.changedMillis() + UndoWindow.UNDELETE_PERIOD.toMillis();
+        return softDeletedGroups.values().stream()
+                .anyMatch(group ->
+                        group.stored.name().equals(name) && group.stored.restorableUntilMillis() >= deadlineMillis);
     }
 
     /**
@@ -317,7 +332,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns whether the broker group's feature level is high enough to support acknowledgement timeouts. */
     public boolean hasAckTimeouts() {
-        return ackTimeoutsEnabled.getAsBoolean();
+        return featureEnabled.test(Feature.ACK_TIMEOUT);
     }
 
     /**
@@ -328,7 +343,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized Duration ackTimeout(String name, boolean fifo) {
         Group group = groups.get(name);
         boolean predatesFeature = group == null
-                ? !ackTimeoutsEnabled.getAsBoolean()
+                ? !featureEnabled.test(Feature.ACK_TIMEOUT)
                 : firstGroupIdWithAckTimeout == 0 || group.stored.groupId() < firstGroupIdWithAckTimeout;
         Duration fallback = fifo || predatesFeature
                 ? ConsumerGroupSettings.ACK_TIMEOUT_MAX
@@ -919,7 +934,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 new StoredGroup(name, ++lastGroupId, createdMillis, minValidReceiptNonce, ConsumerGroupSettings.NONE));
         groups.put(name, group);
         dirtyGroups.add(group);
-        if (firstGroupIdWithAckTimeout == 0 && ackTimeoutsEnabled.getAsBoolean()) {
+        if (firstGroupIdWithAckTimeout == 0 && featureEnabled.test(Feature.ACK_TIMEOUT)) {
             firstGroupIdWithAckTimeout = lastGroupId;
             firstAckTimeoutGroupIdDirty = true;
         }

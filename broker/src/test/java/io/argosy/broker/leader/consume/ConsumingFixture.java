@@ -135,7 +135,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     private ConsumerGroupTable loadGroupTable() {
         DeletionCounts deletions = new DeletionCounts(new TopicTable(store), this, () -> true);
         return new ConsumerGroupTable(
-                store, topicId -> topicExists, topicId -> true, this, deletions, () -> ackTimeoutsEnabled);
+                store, topicId -> topicExists, topicId -> true, this, deletions, feature -> ackTimeoutsEnabled);
     }
 
     private ConsumeService createConsumeService() {

@@ -302,7 +302,7 @@ class ConsumerGroupTableTest {
     private static ConsumerGroupTable newGroupTable(
             StateStore store, IntPredicate topicExists, QueueOffsetRanges offsetRanges) {
         DeletionCounts deletions = new DeletionCounts(new TopicTable(store), offsetRanges, () -> true);
-        return new ConsumerGroupTable(store, topicExists, topicId -> true, offsetRanges, deletions, () -> true);
+        return new ConsumerGroupTable(store, topicExists, topicId -> true, offsetRanges, deletions, feature -> true);
     }
 
     private static UpdateConsumerProgress progressUpdateCommand(long millis, ProgressChange... changes) {

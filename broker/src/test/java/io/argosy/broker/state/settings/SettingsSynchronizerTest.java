@@ -23,6 +23,7 @@ import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The states of two broker groups, and what one takes from the other. */
@@ -357,6 +359,29 @@ class SettingsSynchronizerTest {
 
         firstGroup.setMaxAttempts("g", 4, 20);
         assertThat(otherGroup.syncFrom(firstGroup)).isOne();
+    }
+
+    /** Replicas below level 18 recreate the consumer group, and all replicas must have the same state. */
+    @ParameterizedTest
+    @CsvSource({"17, true", "18, false"})
+    void copyThatIsCommittedAfterADeletionDoesNotUndoIt(int level, boolean recreated) {
+        otherGroup.apply(new RaiseFeatureLevel(NOW, level));
+        otherGroup.setMaxAttempts("g", 3, 10);
+        firstGroup.setMaxAttempts("g", 4, 20);
+        Command copy =
+                firstGroup.settings.readPage("", level).settingsCommands().get(0);
+        Command proposed =
+                otherGroup.settings.toLocalCommand(copy.encode(), level, NOW).orElseThrow();
+
+        otherGroup.apply(new DeleteConsumerGroup(NOW, "g", 1, NOW + UndoWindow.UNDELETE_PERIOD.toMillis()));
+        assertThat(otherGroup.syncFrom(firstGroup)).isZero();
+        otherGroup.apply(proposed);
+
+        assertThat(otherGroup.state.consumerGroups().groups().contains("g")).isEqualTo(recreated);
+        firstGroup.setMaxAttempts("g", 5, NOW + 1);
+        otherGroup.syncFrom(firstGroup);
+        assertThat(otherGroup.state.consumerGroups().settings("g").deliveryAttempts())
+                .contains(5);
     }
 
     @Test
