@@ -204,13 +204,11 @@ final class BrokerComparisonRunner {
         runInterleaved(
                 row,
                 candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE),
-                (candidate, round) -> {
-                    warmUp(row, candidate);
-                    if (round > 0 && candidate.name.equals(ARGOSY)) {
-                        measureDisk(round);
-                    }
-                    warmUpAndMeasureProducing(row, candidate, round, 10);
-                });
+                (candidate, round) -> warmUpAndMeasureProducing(row, candidate, round, 10));
+        // Between the rounds, these writes would always precede the same system.
+        for (int round = 1; round <= settings.rounds; round++) {
+            measureDisk(round);
+        }
     }
 
     private void measureSmallBatchedSends() throws IOException, InterruptedException {
