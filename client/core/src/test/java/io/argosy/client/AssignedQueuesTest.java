@@ -23,6 +23,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer whose queues the test assigns, in virtual time. */
 final class AssignedQueuesTest extends SimulationFixture {
@@ -35,6 +37,7 @@ final class AssignedQueuesTest extends SimulationFixture {
     private final Map<Integer, Long> committedOffsets = new HashMap<>();
     private Set<Integer> assignedQueueIds = Set.of();
     private Status status = OK;
+    private Runnable onRevoked = () -> {};
     private ShareQueuesRequest lastRequest = ShareQueuesRequest.getDefaultInstance();
 
     private ArgosyClient client() {
@@ -53,6 +56,7 @@ final class AssignedQueuesTest extends SimulationFixture {
                     @Override
                     public void revoked(Set<QueueRef> queues) {
                         events.add("revoked " + queueIds(queues));
+                        onRevoked.run();
                     }
                 })
                 .build();
@@ -191,8 +195,35 @@ final class AssignedQueuesTest extends SimulationFixture {
         assignedQueueIds = Set.of(0);
         PullConsumer consumer = subscribedConsumer();
         pollFor(consumer, Duration.ofSeconds(1));
+
+        assertCommitEndsWhenTheQueueIsLost(consumer);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void listenerOfALeavingConsumerCommitsOnlyWhileItOwnsTheQueue(boolean closes) {
+        assignedQueueIds = Set.of(0);
+        PullConsumer consumer = subscribedConsumer();
+        pollFor(consumer, Duration.ofSeconds(1));
+        onRevoked = () -> {
+            consumer.commitAsync().forEach(time::await);
+            assertThat(committedOffsets).containsEntry(0, 0L);
+            assertCommitEndsWhenTheQueueIsLost(consumer);
+            Thread.currentThread().interrupt(); // Skips the wait for the leave request, which uses real time.
+        };
+
+        if (closes) {
+            consumer.close();
+        } else {
+            consumer.unsubscribe("t");
+        }
+
+        assertThat(Thread.interrupted()).as("the listener has run").isTrue();
+    }
+
+    private void assertCommitEndsWhenTheQueueIsLost(PullConsumer consumer) {
         status = Status.newBuilder().setCode(Code.HA_NOT_AVAILABLE).build();
-        pollFor(consumer, Duration.ofSeconds(4));
+        time.advance(Duration.ofSeconds(4));
 
         List<CompletableFuture<?>> commits = consumer.commitAsync();
         time.awaitWithin(Duration.ofSeconds(5), () -> consumer.assigned().isEmpty());

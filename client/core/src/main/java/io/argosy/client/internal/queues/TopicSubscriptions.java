@@ -52,6 +52,9 @@ public final class TopicSubscriptions {
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
     private final Map<AssignmentKey, QueueAssignmentPoller> pollers = new ConcurrentHashMap<>();
+
+    /** The pollers of ended subscriptions, until they leave. The rebalance listener may still commit their queues. */
+    private final Map<AssignmentKey, QueueAssignmentPoller> leavingPollers = new ConcurrentHashMap<>();
     /** The first offset that the last poll returned from each queue. Those messages may not be processed yet. */
     private final Map<QueueRef, Long> firstUnprocessedOffsets = new ConcurrentHashMap<>();
 
@@ -113,7 +116,7 @@ public final class TopicSubscriptions {
         return subscribed.whenComplete((done, failure) -> {
             if (failure != null) {
                 // The application has not been given any queue of this topic yet, so there is no offset to commit.
-                removeSubscription(topic).forEach(claim -> claim.leave(false));
+                removeSubscription(topic).forEach(claim -> leave(claim, false));
             }
         });
     }
@@ -164,7 +167,8 @@ public final class TopicSubscriptions {
 
     /** Commits an offset. The queue of a subscribed topic is committed only while this consumer owns it. */
     public CompletableFuture<?> commit(QueueRef queue, long offset, ByteString groupUuid) {
-        QueueAssignmentPoller poller = pollers.get(new AssignmentKey(queue.topic(), queue.group()));
+        AssignmentKey key = new AssignmentKey(queue.topic(), queue.group());
+        QueueAssignmentPoller poller = pollers.getOrDefault(key, leavingPollers.get(key));
         return poller == null
                 ? offsets.commit(queue, offset, groupUuid, offsets.defaultTimeout(), () -> false)
                 : poller.commitWhileOwned(queue, offset, groupUuid, offsets.defaultTimeout());
@@ -246,6 +250,7 @@ public final class TopicSubscriptions {
         List<QueueAssignmentPoller> dropped = new ArrayList<>();
         pollers.forEach((place, claim) -> {
             if (place.topic.equals(topic) && pollers.remove(place, claim)) {
+                leavingPollers.put(place, claim);
                 dropped.add(claim);
             }
         });
@@ -264,13 +269,19 @@ public final class TopicSubscriptions {
         } finally {
             boolean read = finished;
             CompletableFuture<?>[] left =
-                    going.stream().map(claim -> claim.leave(read)).toArray(CompletableFuture<?>[]::new);
+                    going.stream().map(claim -> leave(claim, read)).toArray(CompletableFuture<?>[]::new);
             if (!CallbackDeadlockGuard.awaitCompletion(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
                 log.warn(
                         "the leave request did not reach the cluster in time, so queues are reassigned later member={}",
                         member.memberId());
             }
         }
+    }
+
+    private CompletableFuture<?> leave(QueueAssignmentPoller poller, boolean finished) {
+        CompletableFuture<?> left = poller.leave(finished);
+        leavingPollers.values().remove(poller);
+        return left;
     }
 
     private final class ReaderAdapter implements QueueAssignmentPoller.AssignmentOwner {
