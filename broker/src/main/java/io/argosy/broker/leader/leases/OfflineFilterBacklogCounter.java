@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -69,7 +70,8 @@ public final class OfflineFilterBacklogCounter {
 
     /**
      * Counts the backlog of each message filter that is still in effect for the consumer group although no connected
-     * consumer uses it. Responds immediately if there is no such filter. Thread-safe.
+     * consumer uses it. Responds immediately if there is no such filter, or if the connected consumers' filters are
+     * unknown. Thread-safe.
      */
     public static void count(LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> callback) {
         OfflineFilterBacklogCounter retained = new OfflineFilterBacklogCounter(leases, group, callback);
@@ -89,8 +91,7 @@ public final class OfflineFilterBacklogCounter {
      * no messages. Thread-safe.
      */
     public static int countFilters(LeaseContext leases, String group, TopicView topic) {
-        int found = findOfflineFilters(leases, group, topic).size();
-        return found > 0 && leases.liveness().filters(group, topic.name()).isPresent() ? found : 0;
+        return findOfflineFilters(leases, group, topic).size();
     }
 
     private static List<FilterCount> findOfflineFilters(LeaseContext leases, String group, TopicView topic) {
@@ -99,13 +100,15 @@ public final class OfflineFilterBacklogCounter {
         if (stored.isEmpty()) {
             return counts;
         }
-        Set<MessageFilter> present =
-                leases.liveness().filters(group, topic.name()).orElse(Set.of());
+        Optional<Set<MessageFilter>> present = leases.liveness().filters(group, topic.name());
+        if (present.isEmpty()) {
+            return counts;
+        }
         long keepMillis = leases.deliverySettings().filterRetention(group).toMillis();
         long nowMillis = leases.clock().millis();
         for (RetainedFilter retained : stored) {
             MessageFilter.ofRetained(retained)
-                    .filter(filter -> !present.contains(filter)
+                    .filter(filter -> !present.get().contains(filter)
                             && !OfflineFilterTracker.isExpired(retained.lastUsedMillis(), nowMillis, keepMillis))
                     .ifPresent(filter -> {
                         FilterCount count = new FilterCount(topic, retained, filter);

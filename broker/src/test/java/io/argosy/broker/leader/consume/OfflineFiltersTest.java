@@ -185,6 +185,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
         filters = Optional.empty();
         assertThat(consumeService.countOfflineFilters("g", orders)).isZero();
+        assertThat(listOfflineFilterBacklogs()).isEmpty();
     }
 
     @Test
