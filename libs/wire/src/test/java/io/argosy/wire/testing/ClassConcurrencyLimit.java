@@ -11,19 +11,18 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 
 /**
  * Lets at most two JVMs per core run a test class at the same time, so that a test gets a similar share of a core on
  * every machine and with any number of JVMs. A permit is a lock on one byte of the file that {@code scripts/verify.sh}
  * names. The wait does not count toward a test's timeout.
+ *
+ * <p>A JVM keeps its permit until it exits. If JVMs took turns, each would keep a grown heap and its shared clusters
+ * while it waits, and together they could exhaust the memory.
  */
 public final class ClassConcurrencyLimit implements BeforeAllCallback {
 
     private static final int PERMITS = 2 * Integer.getInteger("argosy.cores", 1);
-
-    /** Nested and concurrent classes of this JVM share one permit. */
-    private static int runningClasses;
 
     private static @Nullable FileChannel lockedFile;
 
@@ -32,13 +31,11 @@ public final class ClassConcurrencyLimit implements BeforeAllCallback {
         String file = System.getProperty("argosy.permits");
         if (file != null) {
             acquire(Path.of(file));
-            AutoCloseable permit = ClassConcurrencyLimit::release;
-            context.getStore(Namespace.GLOBAL).put(ClassConcurrencyLimit.class, permit);
         }
     }
 
     private static synchronized void acquire(Path file) throws IOException {
-        if (runningClasses++ == 0) {
+        if (lockedFile == null) {
             FileChannel channel = FileChannel.open(file, CREATE, WRITE);
             lockedFile = channel;
             Awaitility.await()
@@ -58,11 +55,5 @@ public final class ClassConcurrencyLimit implements BeforeAllCallback {
             }
         }
         return false;
-    }
-
-    private static synchronized void release() throws IOException {
-        if (--runningClasses == 0 && lockedFile != null) {
-            lockedFile.close();
-        }
     }
 }
