@@ -2,7 +2,6 @@ package io.argosy.cli.cluster;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
@@ -18,6 +17,7 @@ import java.util.SortedMap;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.util.SetSystemProperty;
 
 /** Tests the checks of {@code argosy raft recover}, and the instructions that it prints. */
 final class RecoverQuorumCommandTest {
@@ -42,9 +42,12 @@ final class RecoverQuorumCommandTest {
     }
 
     @Test
+    @SetSystemProperty(key = "user.name", value = "root")
     void recoveryAsRootRejectsADataDirectoryOwnedByAnotherUser() throws Exception {
-        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to change the owner of a file");
-        Files.setAttribute(Files.createFile(directory.resolve("identity")), "unix:uid", 54321);
+        Path identity = Files.createFile(directory.resolve("identity"));
+        if (Files.getOwner(identity).getName().equals("root")) {
+            Files.setAttribute(identity, "unix:uid", 54321);
+        }
 
         Run.of("raft recover", "--data=" + directory).assertFailed(CliExitCodes.REJECTED, "belongs to user", "sudo -u");
         assertThat(directory.toFile().list()).containsExactly("identity");
