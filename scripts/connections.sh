@@ -45,6 +45,8 @@ while [ $# -gt 0 ]; do
     *) reject "unknown option $1" ;;
   esac
 done
+# The path becomes part of the JVM option for the GC logs.
+[[ $dir != *[[:space:]:]* ]] || reject "--dir must not contain spaces or colons"
 
 # The clients share the CPU with the servers, so their JVM must spend little time on compiling and collecting.
 JAVA_OPTS="-Xms3g -Xmx3g -XX:TieredStopAtLevel=1 ${JAVA_OPTS:-}"

@@ -4,7 +4,9 @@
 # Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium] [control-plane]
 # The default is all tools except control-plane: the Kubernetes servers, which only the long run needs.
 # Exits with code 1 if a tool is missing afterwards.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
+case ${1:-} in -h | --help) sed -n '/^#/!q; s/^# //p' "$0"; exit 0 ;; esac
 cd "$(dirname "$0")/.."
 tools=$PWD/target/tools
 mkdir -p "$tools"

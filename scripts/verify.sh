@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds everything and runs the tests, or checks all files with the linter and the formatter.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/long-parts.sh
@@ -28,7 +29,7 @@ USAGE
 reject() { echo "$1; see scripts/verify.sh --help" >&2; exit 2; }
 
 part_minutes=25
-lint=no long_run=no list=no part='' setup=yes build=yes seed='' report_options=() options=()
+lint=no long_run=no list=no part='' setup=yes build=yes seed='' forks='' report_options=() options=()
 while [ $# -gt 0 ]; do
   case $1 in
     -h | --help) usage; exit 0 ;;
@@ -43,6 +44,8 @@ while [ $# -gt 0 ]; do
     --no-setup) setup=no ;;
     --no-build) build=no ;;
     -Dargosy.firstSeed=*) seed=${1#*=}; [[ $seed =~ ^-?[0-9]+$ ]] || reject "The seed must be a number, not '$seed'" ;;
+    -Dargosy.forks=*) forks=${1#*=}; [[ $forks =~ ^[1-9][0-9]*$ ]] || reject "The number of JVMs must be 1 or more, not '$forks'" ;;
+    help | lint | long | list-parts) reject "Write --$1 instead of $1" ;;
     *)
       ! is_part "$1" || reject "To select a part, write --part $1"
       options+=("$1") ;;
@@ -58,7 +61,7 @@ fi
 [ "$build" = yes ] || [ -d examples/target/test-classes ] || reject "--no-build needs the build of an earlier run"
 
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
-defaults=(-B -ntp "-Dargosy.forks=$((cores < 2 ? 1 : cores > 8 ? 4 : cores / 2))")
+defaults=(-B -ntp "-Dargosy.forks=${forks:-$((cores < 2 ? 1 : cores > 8 ? 4 : cores / 2))}")
 if [ "$long_run" = yes ]; then
   seed=${seed:-$((RANDOM * 8192 + RANDOM % 8192))}
   echo "==> to repeat the simulations of this run, add -Dargosy.firstSeed=$seed"
