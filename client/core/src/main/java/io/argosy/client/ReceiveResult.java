@@ -30,6 +30,9 @@ record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, b
                 result.ranges.add(new LeasedRange(
                         MessageHandle.of(message), message.queueOffset(), message.deliveryAttempt(), true));
                 result.add(message);
+                int metadataBytes = response.getSerializedSize()
+                        - response.getMessage().getBody().size();
+                result.lastRange().addMetadataBytes(metadataBytes);
             }
             for (LeasedRun run : response.getRunsList()) {
                 if (run.hasStart()) {
