@@ -55,7 +55,7 @@ final class ChaosTextReport {
                 outcome.injectedFaults().size(),
                 outcome.durationSeconds(),
                 outcome.seed(),
-                outcome.anomalies().isEmpty() ? "no guarantee violated" : "promises broken");
+                outcome.anomalies().isEmpty() ? "no guarantee violated" : "guarantees violated");
     }
 
     private void printWriteGaps(ChaosRunResult outcome) {

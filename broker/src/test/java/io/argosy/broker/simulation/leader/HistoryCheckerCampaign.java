@@ -52,7 +52,8 @@ public final class HistoryCheckerCampaign {
 
     private static int run(String[] args) throws InterruptedException, IOException {
         long from = 1;
-        long count = SEEDS;
+        long defaultCount = SEEDS;
+        Optional<Long> count = Optional.empty();
         int jobs = 1;
         long endNanos = Long.MAX_VALUE;
         Optional<Long> seed = Optional.empty();
@@ -72,9 +73,9 @@ public final class HistoryCheckerCampaign {
                             .collect(Collectors.toCollection(TreeSet::new)));
                 case "--sums" -> checksums = Optional.of(Path.of(value));
                 case "--from" -> from = Long.parseLong(value);
-                case "--seeds" -> count = Long.parseLong(value);
+                case "--seeds" -> count = Optional.of(Long.parseLong(value));
                 case "--minutes" -> {
-                    count = Long.MAX_VALUE / 2;
+                    defaultCount = Long.MAX_VALUE / 2;
                     endNanos = System.nanoTime()
                             + Duration.ofMinutes(Long.parseLong(value)).toNanos();
                 }
@@ -86,7 +87,7 @@ public final class HistoryCheckerCampaign {
         if (seed.isPresent()) {
             return runSeed(seed.get(), steps);
         }
-        HistoryCheckerCampaign campaign = new HistoryCheckerCampaign(from, count, endNanos, theme);
+        HistoryCheckerCampaign campaign = new HistoryCheckerCampaign(from, count.orElse(defaultCount), endNanos, theme);
         int result = campaign.run(jobs);
         return checksums.isPresent() ? Math.max(result, campaign.compareChecksums(checksums.get())) : result;
     }
@@ -112,7 +113,7 @@ public final class HistoryCheckerCampaign {
         Script script = Script.of(seed);
         ScriptResult trial = ScriptResult.of(steps.isPresent() ? script.withSteps(steps.get()) : script);
         if (trial.violatedRule().isEmpty()) {
-            System.out.println("seed " + seed + " keeps all promises");
+            System.out.println("seed " + seed + " violates no guarantee");
             return 0;
         }
         System.out.println((steps.isPresent() ? trial : ScriptShrinker.shrinkFailure(trial)).describe());
@@ -132,7 +133,7 @@ public final class HistoryCheckerCampaign {
         }
         long seconds = Math.max(1, (System.nanoTime() - began) / 1_000_000_000);
         System.out.println(completedSeeds.get() + " seeds in " + seconds + " s, " + 60 * completedSeeds.get() / seconds
-                + " a minute, " + eventCount.get() + " events; promises broken: " + violationCountsByRule);
+                + " a minute, " + eventCount.get() + " events; violations: " + violationCountsByRule);
         return violationCountsByRule.isEmpty() ? 0 : 1;
     }
 
