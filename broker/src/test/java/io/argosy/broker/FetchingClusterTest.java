@@ -161,7 +161,7 @@ final class FetchingClusterTest {
         await().until(() ->
                 leaderAdmin().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         await().ignoreExceptions().until(() -> client.queues("wide").size() == queues);
-        long before = cluster.broker(cluster.awaitLeader()).node().status().lastIndex();
+        long before = cluster.broker(cluster.awaitLeader()).node().status().appliedIndex();
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
             for (int i = 0; i < count; i++) {
                 producer.sendOneWay(Message.builder("wide", (i + " " + "x".repeat(1000)).getBytes(UTF_8))
@@ -172,7 +172,7 @@ final class FetchingClusterTest {
                 }
             }
         }
-        assertThat(cluster.broker(cluster.awaitLeader()).node().status().lastIndex() - before)
+        assertThat(cluster.broker(cluster.awaitLeader()).node().status().appliedIndex() - before)
                 .as("log entries")
                 .isLessThan(queues);
 

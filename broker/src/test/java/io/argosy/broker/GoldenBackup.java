@@ -70,7 +70,7 @@ final class GoldenBackup {
                     .setAction(ChangeBackupRequest.Action.RESET)
                     .build();
             var admin = cluster.admin(2);
-            long beforeReset = leader.node().status().commitIndex();
+            long beforeReset = leader.node().status().appliedIndex();
             await().until(() -> admin.changeBackup(reset).getStatus(), status -> status.getCode() == ADMIN_CODE_OK);
             await().until(() -> leader.backupState().progress().checkpointIndex() > beforeReset);
 

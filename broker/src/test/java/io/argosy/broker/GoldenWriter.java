@@ -357,7 +357,7 @@ final class GoldenWriter {
 
     private static void awaitConvergence(LocalCluster cluster, int... ids) {
         await().until(() -> {
-            long last = cluster.broker(ids[0]).node().status().lastIndex();
+            long last = cluster.broker(ids[0]).node().status().appliedIndex();
             for (int id : ids) {
                 var status = cluster.broker(id).node().status();
                 if (status.lastIndex() != last || status.appliedIndex() != last) {

@@ -69,7 +69,7 @@ final class SavedMessagesClusterTest {
             sendToQuietTopics(client);
             deadLetterTwoAndRedriveOne(admin, client);
             cluster.stopBroker(late);
-            long quietUpTo = cluster.broker(leader).node().status().lastIndex();
+            long quietUpTo = cluster.broker(leader).node().status().appliedIndex();
 
             try (Producer producer =
                     client.producer().compression(Compression.NONE).build()) {

@@ -313,7 +313,7 @@ class TenantsTest {
 
     private static List<ByteBuffer> logPayloads(Command.Kind kind) {
         RaftNode node = cluster.broker(cluster.awaitLeader()).node();
-        return LongStream.rangeClosed(1, node.status().commitIndex())
+        return LongStream.rangeClosed(1, node.status().appliedIndex())
                 .mapToObj(index -> node.log().readBlocking(index, 1).get(0).withUnsharedPayload())
                 .filter(entry -> entry.type() == EntryType.COMMAND && Command.kindOf(entry.payload()) == kind)
                 .map(entry -> entry.payload())

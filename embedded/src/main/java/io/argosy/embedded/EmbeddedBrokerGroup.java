@@ -191,7 +191,8 @@ public final class EmbeddedBrokerGroup extends Replicas {
 
     /** Waits until all running replicas have applied the entries that are committed now. */
     synchronized void awaitCaughtUp() {
-        long commitIndex = broker(leader()).node().status().commitIndex();
+        RaftStatus leaderStatus = broker(leader()).node().status();
+        long commitIndex = Math.max(leaderStatus.commitIndex(), leaderStatus.appliedIndex());
         awaitLeader(
                 "the replicas to catch up",
                 leader -> runningReplicasById.values().stream()

@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * An immutable snapshot of a replica's status, readable from any thread.
+ * An immutable snapshot of a replica's status, readable from any thread. The last, durable and commit indexes can be one
+ * tick of the event loop old, and so below the applied index, which is current.
  *
  * @param groupUuid empty while this replica's data directory belongs to no group
  * @param membership the membership in effect on this replica, whether committed or not

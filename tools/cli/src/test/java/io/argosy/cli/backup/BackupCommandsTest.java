@@ -108,7 +108,7 @@ final class BackupCommandsTest extends ClusterPerClass {
         cluster.replicas().killLeader();
         runOk("produce orders -m first");
         var leader = cluster.replicas().broker(cluster.replicas().leader());
-        long acknowledgedIndex = leader.node().status().commitIndex();
+        long acknowledgedIndex = leader.node().status().appliedIndex();
         awaitStates("archiving", "archiving");
         run("backup hand-over").assertExitCode(CliExitCodes.USAGE);
         Run handedOver = runOk("backup hand-over --yes");

@@ -103,7 +103,7 @@ class SalvageTest {
                     }
                 }
                 site.runOk("topic create flood --queues 1");
-                long lastIndex = site.broker(site.leader()).node().status().commitIndex();
+                long lastIndex = site.broker(site.leader()).node().status().appliedIndex();
                 await().until(() -> {
                     send(producer, "flood", "", 5, 200_000);
                     return site.broker(site.leader()).node().status().firstIndex() > lastIndex;
@@ -150,7 +150,7 @@ class SalvageTest {
     }
 
     private static void awaitCheckpoint(Site site) throws IOException {
-        long index = site.broker(site.leader()).node().status().commitIndex();
+        long index = site.broker(site.leader()).node().status().appliedIndex();
         BackupConfig config = site.config(firstGroupReplica(1)).backup();
         try (ObjectStore store = ObjectStores.open(config.url().orElseThrow(), config.storeOptions())) {
             Archive archive = new Archive(store, ArchiveKeys.NONE, "g1");

@@ -215,15 +215,15 @@ final class Site implements AutoCloseable {
     void awaitArchived() throws IOException {
         for (JsonNode row : backupStatuses()) {
             String group = row.get("brokerGroup").asText();
-            long commitIndex = replicaIds().stream()
+            long appliedIndex = replicaIds().stream()
                     .filter(id -> id.group.equals(group))
                     .flatMap(id -> runningBroker(id).stream())
-                    .mapToLong(broker -> broker.node().status().commitIndex())
+                    .mapToLong(broker -> broker.node().status().appliedIndex())
                     .max()
                     .orElseThrow();
             await().untilAsserted(() -> assertThat(backupStatuses())
                     .anyMatch(now -> now.get("brokerGroup").asText().equals(group)
-                            && now.get("archivedIndex").asLong() >= commitIndex));
+                            && now.get("archivedIndex").asLong() >= appliedIndex));
         }
     }
 
