@@ -155,7 +155,7 @@ class StandbyTest {
                     PullConsumer billing = client.pullConsumer("billing").build()) {
                 unread = send(producer, "invoices", "invoice-", 20, 10_000);
                 var leaderLog = primary.broker(primary.leader()).node();
-                long lastInvoiceIndex = leaderLog.status().lastIndex();
+                long lastInvoiceIndex = leaderLog.status().appliedIndex();
                 await().until(() ->
                         !send(producer, "clicks", "click-", 30, 100_000).isEmpty()
                                 && leaderLog.status().firstIndex() > lastInvoiceIndex);
@@ -276,9 +276,9 @@ class StandbyTest {
             Path unmounted = Files.move(primary.backupDir(), root.resolve("unmounted"));
             Files.createFile(primary.backupDir());
             Map<Position, String> invoices = send(producer, "invoices", "invoice-", 20, 10_000);
-            send(producer, "orders", "first-", 10, 100_000);
-            await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
-                    && !primary.backupStatuses().get(0).get("gaps").isEmpty());
+            // More than the log of 24 MiB and the four chunks of 8 MiB that the leader can still upload from memory.
+            send(producer, "orders", "first-", 620, 100_000);
+            await().until(() -> !primary.backupStatuses().get(0).get("gaps").isEmpty());
             primary.run("cluster status").assertExitCode(5);
             await().untilAsserted(() -> assertThat(httpGet(primary, "/metrics").body())
                     .containsPattern("argosy_backup_gaps_total\\S* 1")
