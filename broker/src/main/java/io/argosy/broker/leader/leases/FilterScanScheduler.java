@@ -81,10 +81,23 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             Set<MessageFilter> present = new HashSet<>(living.orElse(Set.of()));
             present.addAll(requestedFilters);
             Set<MessageFilter> absent = offlineFilters.update(present, living.isPresent());
-            activeFilters = living.map(known -> new SubscriptionFilters.ActiveFilters(present, absent));
+            activeFilters = living.map(known -> classify(present, absent));
             filterCacheExpiryNanos = loop.nanoTime() + FILTER_CACHE_NANOS;
         }
         return activeFilters;
+    }
+
+    /**
+     * The messages of a consumer that has just left keep their position in their message groups. A new leader cannot
+     * tell which consumers these are, because replicated times of last use are coarse, so it waits for all of them.
+     */
+    private SubscriptionFilters.ActiveFilters classify(Set<MessageFilter> present, Set<MessageFilter> absent) {
+        if (topic.isFifo() && context.liveness().mayOmitRecentClients()) {
+            Set<MessageFilter> all = new HashSet<>(present);
+            all.addAll(absent);
+            return new SubscriptionFilters.ActiveFilters(all, Set.of());
+        }
+        return new SubscriptionFilters.ActiveFilters(present, absent);
     }
 
     /** Each check schedules the next through {@link #activeFilters}, so checks stop when no backlog is left. */

@@ -25,7 +25,7 @@ final class SubscriptionFilters {
     /**
      * The message filters that are in effect for one consumer group in one topic.
      *
-     * @param onlineConsumerFilters the filters of live clients
+     * @param onlineConsumerFilters the filters of clients that are alive or may be restarting
      * @param offlineConsumerFilters the filters that no client uses any more, but that stay in effect for a while in case their clients
      *     return
      */

@@ -26,6 +26,11 @@ public interface ClientLiveness {
     /** Returns the live clients' filters for the topic; empty while some are unknown, as after a leader change. */
     Optional<Set<MessageFilter>> filters(String group, String topic);
 
+    /** Returns whether {@link #filters} may omit clients that left recently, because only an earlier leader knew them. */
+    default boolean mayOmitRecentClients() {
+        return false;
+    }
+
     /** Returns why the feature level does not allow a filter, which {@link #filters} then omits; empty if it does. */
     default Optional<String> disabledReason(MessageFilter filter) {
         return Optional.empty();

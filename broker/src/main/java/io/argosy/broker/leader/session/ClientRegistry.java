@@ -402,6 +402,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     @Override
+    public boolean mayOmitRecentClients() {
+        return nanoClock.getAsLong() - leaderSinceNanos < EXPIRY.toNanos();
+    }
+
+    @Override
     public void onTermination(String clientId) {
         departedSinceLastReport.add(clientId);
         markDeparted(clientId);

@@ -34,9 +34,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Messages that match the filters of only some consumers of a group, including offline ones. */
 class OfflineFiltersTest extends ConsumerGroupFixture {
+
+    private boolean leaderIsNew;
+
+    @Override
+    public boolean mayOmitRecentClients() {
+        return leaderIsNew;
+    }
 
     private void createTopic(TopicType type) {
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
@@ -246,6 +254,37 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
         assertThat(lag()).isEqualTo(1);
         assertThat(awaitReceive("all", "*").ids()).containsExactly("m2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"b,true", "b,false", "*,true", "*,false"})
+    void messageKeepsItsPositionWhileItsConsumerMayBeRestartingDuringAFailover(String filter, boolean returns) {
+        createTopic(TopicType.FIFO);
+        filters = tagFilters(filter);
+        send("b1", "b", "k");
+        acknowledge(awaitReceive("cb", filter).messages().get(0));
+        advanceTime(4);
+        send("b2", "b", "k");
+        send("a1", "a", "k");
+        send("a2", "a", "other");
+
+        leaderIsNew = true;
+        filters = tagFilters("a");
+        failOver();
+        assertThat(awaitReceive("ca", "a").ids()).containsExactly("a2");
+        Sink waiting = receive("ca", "a");
+        advanceTime(1);
+        assertThat(waiting.hasResponse()).isFalse();
+
+        if (returns) {
+            Sink back = awaitReceive("cb2", "b");
+            assertThat(back.ids()).containsExactly("b2");
+            acknowledge(back.messages().get(0));
+        } else {
+            leaderIsNew = false;
+        }
+        advanceTime(3);
+        assertThat(waiting.ids()).containsExactly("a1");
     }
 
     /** Its place in the message group is over then. */

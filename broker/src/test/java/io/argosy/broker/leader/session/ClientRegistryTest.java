@@ -327,6 +327,17 @@ class ClientRegistryTest {
     }
 
     @Test
+    void newLeaderMayOmitRecentClientsUntilTheyWouldHaveExpired() {
+        nowNanos.addAndGet(ClientRegistry.EXPIRY.toNanos());
+        clients.onBecameLeader();
+
+        nowNanos.addAndGet(ClientRegistry.EXPIRY.toNanos() - 1);
+        assertThat(clients.mayOmitRecentClients()).isTrue();
+        nowNanos.incrementAndGet();
+        assertThat(clients.mayOmitRecentClients()).isFalse();
+    }
+
+    @Test
     void subscriptionChangesAreReportedToTheLeader() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 3, "a = ");
