@@ -536,7 +536,11 @@ final class BrokerSimulation {
     }
 
     /** Called before the leader's log accepts or rejects a command. */
-    void onPropose(Machine machine, Command.Kind kind) {
+    void onPropose(Machine machine, ByteBuffer command) {
+        Command.Kind kind = Command.kindOf(command);
+        if (kind == Command.Kind.TRIM_LOG) {
+            offsetObserver.onTrimProposed(TrimLog.decode(command.duplicate()).upToIndex());
+        }
         if (kind != Command.Kind.SAVE || messageSaveFaultRandom.isEmpty()) {
             return;
         }

@@ -37,7 +37,9 @@ class HistoryCheckerSeedsTest {
         48_004_750,
         50_018_791,
         55_000_012,
-        55_000_396
+        55_000_396,
+        820_001_964,
+        820_002_508
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */

@@ -39,6 +39,10 @@ final class OffsetObserver {
     private final Map<String, Long> sizeTrimOffsetsByQueue = new TreeMap<>();
 
     private long logFullAtMillis = Long.MIN_VALUE / 2;
+    /** The end of the furthest trim that was proposed while the log was nearly full. */
+    private long sizeTrimIndex;
+
+    private long lastCheckedTrimIndex;
     private long lastCheckedAppliedIndex;
     private long lastReadMillis;
 
@@ -132,6 +136,17 @@ final class OffsetObserver {
         logFullAtMillis = simulation.time().millis();
     }
 
+    /** Judges a trim when it is proposed, because an outage can hide its effect for any length of time. */
+    void onTrimProposed(long upToIndex) {
+        if (wasRecentlyFull()) {
+            sizeTrimIndex = Math.max(sizeTrimIndex, upToIndex);
+        }
+    }
+
+    private boolean wasRecentlyFull() {
+        return simulation.time().millis() - logFullAtMillis < TRIM_DELAY_MILLIS_MAX;
+    }
+
     /** Checks that only old messages were deleted since the last call, unless the log was nearly full. */
     void checkDeletions() {
         simulation.leader().ifPresent(process -> {
@@ -142,7 +157,9 @@ final class OffsetObserver {
                 return;
             }
             lastCheckedAppliedIndex = process.log().appliedIndex();
-            boolean wasFull = simulation.time().millis() - logFullAtMillis < TRIM_DELAY_MILLIS_MAX;
+            long trimIndex = process.state().queues().trimIndex();
+            boolean wasFull = wasRecentlyFull() || (lastCheckedTrimIndex < trimIndex && trimIndex <= sizeTrimIndex);
+            lastCheckedTrimIndex = trimIndex;
             long retainedSinceMillis =
                     simulation.time().millis() - simulation.script().retention().toMillis();
             TopicTable topics = process.state().topics();

@@ -1,6 +1,5 @@
 package io.argosy.broker.simulation.leader;
 
-import io.argosy.broker.state.command.Command;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
@@ -276,7 +275,7 @@ final class ReplicaLog implements RaftNode {
         if (LogEntry.crcOf(payload) != payloadCrc) {
             throw new IllegalArgumentException("checksum does not fit the payload");
         }
-        process.simulation().onPropose(machine(), Command.kindOf(payload));
+        process.simulation().onPropose(machine(), payload);
         if (role != RaftRole.LEADER) {
             listener.accept(new ProposeResult.NotLeader(leader));
         } else if (machine().isLogFull()) {
