@@ -26,15 +26,19 @@ import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.MajorityWallClock;
+import io.argosy.raft.ProposeResult;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.process.ComponentLifecycle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
@@ -44,6 +48,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** One broker process until it exits: the production state and leader layers, in virtual time. */
 final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
@@ -66,6 +71,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final MajorityWallClock clock;
     private final long nanoTimeOffset;
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
+    private final List<Consumer<ProposeResult>> waitingOperators = new ArrayList<>();
     private boolean alive = true;
     private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
     /** The transaction checks that this replica has delivered since its last report. */
@@ -162,6 +168,16 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     void terminate() {
         alive = false;
         simulation.connections().onBrokerDied(this);
+        waitingOperators.forEach(listener -> listener.accept(new ProposeResult.Indeterminate(log.term())));
+    }
+
+    /** Proposes an operator's command. If this process dies first, the operator learns that the outcome is unknown. */
+    void proposeAsOperator(ByteBuffer payload, Consumer<ProposeResult> listener) {
+        waitingOperators.add(listener);
+        log.propose(payload, LogEntry.crcOf(payload), result -> {
+            waitingOperators.remove(listener);
+            listener.accept(result);
+        });
     }
 
     long logBytesMax() {

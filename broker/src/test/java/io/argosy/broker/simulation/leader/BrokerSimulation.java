@@ -33,7 +33,6 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.Disk;
@@ -627,7 +626,7 @@ final class BrokerSimulation {
 
     // ---- operators
 
-    /** Again until it is committed. */
+    /** Proposes the command until a leader reports it as committed. It may be committed more than once. */
     void commitWithRetry(LongFunction<Command> command, Consumer<Long> done) {
         Optional<BrokerProcess> at = leader();
         Runnable again = () -> time.schedule(RETRY_NANOS, () -> commitWithRetry(command, done));
@@ -636,7 +635,7 @@ final class BrokerSimulation {
             return;
         }
         ByteBuffer payload = command.apply(timeOfDayMillis()).encode();
-        at.get().log().propose(payload, LogEntry.crcOf(payload), result -> {
+        at.get().proposeAsOperator(payload, result -> {
             if (result instanceof ProposeResult.Committed committed) {
                 done.accept(committed.index());
             } else {
