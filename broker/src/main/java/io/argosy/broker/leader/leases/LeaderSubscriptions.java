@@ -799,6 +799,10 @@ public final class LeaderSubscriptions {
                         queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
             }
         }
+        if (found.isEmpty()) {
+            // Retention and lag count only the consumer groups that have an offset in the topic.
+            found.add(new QueueSnapshot(0, new QueueProgress(), 0, 0));
+        }
         return found;
     }
 

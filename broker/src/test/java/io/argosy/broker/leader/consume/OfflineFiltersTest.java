@@ -287,6 +287,35 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         assertThat(waiting.ids()).containsExactly("a1");
     }
 
+    @Test
+    void groupThatHasPolledOnlyAnEmptyTopicRemainsASubscriberAfterAFailover() {
+        pollEmptyTopicAndFailOver();
+
+        assertThat(leader.groupTable.subscribers(1))
+                .extracting(subscriber -> subscriber.group())
+                .containsExactly("g");
+    }
+
+    @Test
+    void filteredPollOfAnEmptyTopicKeepsNoOtherMessages() {
+        pollEmptyTopicAndFailOver();
+        send("b1", "b", "k");
+        send("a1", "a", "k");
+
+        acknowledge(awaitReceive("ca", "a").messages().get(0));
+        advanceTime(4);
+
+        assertThat(lag()).isZero();
+    }
+
+    private void pollEmptyTopicAndFailOver() {
+        createTopic(TopicType.FIFO);
+        filters = tagFilters("a");
+        receive("ca", "a");
+        advanceTime(4);
+        failOver();
+    }
+
     /** Its place in the message group is over then. */
     @Test
     void messageKeptForAnOfflineConsumerDoesNotBlockItsMessageGroup() {

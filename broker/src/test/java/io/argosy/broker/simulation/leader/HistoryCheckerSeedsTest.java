@@ -40,7 +40,8 @@ class HistoryCheckerSeedsTest {
         55_000_396,
         820_001_964,
         820_002_508,
-        820_007_484
+        820_007_484,
+        840_004_812
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
