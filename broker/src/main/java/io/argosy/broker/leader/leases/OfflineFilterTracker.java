@@ -88,12 +88,14 @@ final class OfflineFilterTracker {
         long nowMillis = context.clock().millis();
         long keepMillis = context.deliverySettings().filterRetention(group).toMillis();
         now.forEach(filter -> lastUsedMillis.put(filter, nowMillis));
+        // This cannot wait until all clients are known: once one filter is stored, the next leader keeps messages only
+        // for the stored filters.
+        lastUsedMillis.forEach((filter, millis) -> {
+            if (!now.contains(filter) && millis > used.getOrDefault(filter, 0L)) {
+                unreplicatedLastUseTimes.put(filter, millis);
+            }
+        });
         if (complete) {
-            lastUsedMillis.forEach((filter, millis) -> {
-                if (!now.contains(filter) && millis > used.getOrDefault(filter, 0L)) {
-                    unreplicatedLastUseTimes.put(filter, millis);
-                }
-            });
             lastUsedMillis.keySet().retainAll(now);
         }
         for (MessageFilter filter : now) {

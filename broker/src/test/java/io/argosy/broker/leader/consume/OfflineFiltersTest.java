@@ -308,6 +308,26 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         assertThat(lag()).isZero();
     }
 
+    @Test
+    void unfilteredSubscriptionSurvivesALeaderThatNeverLearnsAllSubscriptions() {
+        createTopic(TopicType.FIFO);
+        send("b1", "b", "k");
+        acknowledge(awaitReceive("all", "*").messages().get(0));
+        send("b2", "b", "k");
+        filters = Optional.empty();
+        failOver();
+        receive("ca", "a");
+        advanceTime(4);
+
+        filters = tagFilters("a");
+        failOver();
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(lag()).isOne();
+        assertThat(awaitReceive("all", "*").ids()).containsExactly("b2");
+    }
+
     private void pollEmptyTopicAndFailOver() {
         createTopic(TopicType.FIFO);
         filters = tagFilters("a");
