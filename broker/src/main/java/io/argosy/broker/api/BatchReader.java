@@ -66,6 +66,11 @@ public interface BatchReader {
     interface Sink {
         /** Adds the range's messages, which the entry holds, and returns the bytes that they take in the response. */
         int add(ConsecutiveMessageRange range, MessageEntry entry);
+
+        /** Returns how many messages at the end of the last range did not fit. The read ends before them. */
+        default int omittedCount() {
+            return 0;
+        }
     }
 
     /**

@@ -231,7 +231,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
             boolean neededDisk = false;
             int count = 0;
             int bytes = 0;
-            for (; count < ranges.size() && (count == 0 || bytes < bytesMax); count++) {
+            for (; count < ranges.size() && (count == 0 || (bytes < bytesMax && sink.omittedCount() == 0)); count++) {
                 ConsecutiveMessageRange range = ranges.get(count);
                 Function<LogEntry, MessageEntry> view = stored -> MessageEntry.of(stored, range.firstOrdinal());
                 Optional<MessageEntry> entry =
@@ -251,7 +251,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
                 return Optional.empty(); // The first entry is not in memory, and this thread must not read the disk.
             }
             session.averageRangeBytes = Math.max(1, (3 * session.averageRangeBytes + bytes / count) / 4);
-            long nextOffset = ranges.get(count - 1).endOffset();
+            long nextOffset = ranges.get(count - 1).endOffset() - sink.omittedCount();
             if (neededDisk) {
                 reader.throttle.recordSent(nextOffset - offset);
             }

@@ -12,6 +12,7 @@ import java.nio.ByteOrder;
  * <pre>
  * field         offset  sizeBytes  meaning
  * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI;
+ *                                  plus 0x08 if recordTimes is present;
  *                                  plus 0x10 if size is present, and plus 0x20 if bytesBefore is present;
  *                                  plus 0x40 if all messages have one time to live, or 0x80 if they differ
  * forms              1          1  low 4 bits, tags: 0: no message has one; 1: all equal; 2: one hash each;
@@ -23,22 +24,32 @@ import java.nio.ByteOrder;
  * tagHashes         22   0, 4, 4n  size depends on the form
  * groupHashes            0, 4, 4n  size depends on the form
  * ttls                   0, 8, 8n  time to live in milliseconds, or 0 for none; from feature level 18 on
+ * recordTimes               0, 16  the highest record time of a record batch, or -2^63 for other messages; then the
+ *                                  highest record time of the queue so far; from feature level 19 on
  * size                    0, 2, 4  the bytes of log that the messages take; 4 bytes if the highest bit is set
  * bytesBefore                0, 8  the sum of the sizes of all earlier ranges of the queue
  * </pre>
  *
  * <p>Ranges have a size from feature level 16 on; older ranges count as 0 bytes. To keep rows short, only a row's first
  * range stores {@code cumulativeBytesAtStart}, and only if it is not 0.
+ *
+ * <p>The <i>record time</i> of a Kafka record is set by its producer, and need not increase. That of any other message
+ * is its store time. Such messages store {@code recordTimes} only if an earlier record of the queue has a later time.
  */
 public final class ConsecutiveMessageRange {
 
     /** The deadline of a message without a time to live. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
+    /** The batch time of messages that are not a record batch. */
+    static final long NO_BATCH_TIME = Long.MIN_VALUE;
+
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_GROUP_HASHES = 2;
     private static final byte VERSION_MULTI_QUEUE = 3;
-    private static final int VERSION_MASK = 0x0f;
+    private static final int VERSION_MASK = 0x07;
+    private static final int HAS_RECORD_TIMES_FLAG = 0x08;
+    private static final int RECORD_TIMES_BYTES = 2 * Long.BYTES;
     private static final int HAS_SIZE_FLAG = 0x10;
     private static final int HAS_BYTES_BEFORE_FLAG = 0x20;
     private static final int TTL_FORM_SHIFT = 6;
@@ -141,6 +152,18 @@ public final class ConsecutiveMessageRange {
         return target.put(range, position, range.length - position).array();
     }
 
+    /** Returns a copy of an encoded range, which must have no record times yet, with the given ones. */
+    static byte[] withRecordTimes(byte[] range, long batchTimeMillis, long highestSoFarMillis) {
+        int position = ttlsEndPosition(range, 0);
+        return ByteBuffer.allocate(range.length + RECORD_TIMES_BYTES)
+                .put(range, 0, position)
+                .putLong(batchTimeMillis)
+                .putLong(highestSoFarMillis)
+                .put(range, position, range.length - position)
+                .put(0, (byte) (range[0] | HAS_RECORD_TIMES_FLAG))
+                .array();
+    }
+
     /** Returns a result of {@link #encodeMultiQueuePart} in the form that begins a row. */
     static byte[] withBytesBefore(byte[] part, long bytesBefore) {
         if (bytesBefore == 0) {
@@ -156,7 +179,7 @@ public final class ConsecutiveMessageRange {
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
         requireRangeAt(bytes, position);
-        int length = ttlsEndPosition(bytes, position);
+        int length = sizePosition(bytes, position);
         if ((bytes[position] & HAS_SIZE_FLAG) != 0) {
             length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
         }
@@ -173,6 +196,11 @@ public final class ConsecutiveMessageRange {
     private static int ttlsEndPosition(byte[] bytes, int position) {
         int count = (char) CHAR_HANDLE.get(bytes, position + 12);
         return hashesEndPosition(bytes, position) + Long.BYTES * hashCount(ttlForm(bytes[position]), count);
+    }
+
+    private static int sizePosition(byte[] bytes, int position) {
+        return ttlsEndPosition(bytes, position)
+                + ((bytes[position] & HAS_RECORD_TIMES_FLAG) == 0 ? 0 : RECORD_TIMES_BYTES);
     }
 
     private static int ttlForm(byte version) {
@@ -269,7 +297,7 @@ public final class ConsecutiveMessageRange {
         if (!hasSize()) {
             return queueBytesBeforeBaseOffset;
         }
-        int position = ttlsEndPosition(encodedRow, 0);
+        int position = sizePosition(encodedRow, 0);
         long size = encodedRow[position] < 0
                 ? (int) INT_HANDLE.get(encodedRow, position) & Integer.MAX_VALUE
                 : (char) CHAR_HANDLE.get(encodedRow, position);
@@ -279,6 +307,27 @@ public final class ConsecutiveMessageRange {
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
     public long timestampMillis() {
         return (long) LONG_HANDLE.get(encodedRow, 14);
+    }
+
+    /** Returns whether these messages are Kafka records, each of which has its own record time. */
+    public boolean isRecordBatch() {
+        return storedRecordTime(0, NO_BATCH_TIME) != NO_BATCH_TIME;
+    }
+
+    /** Returns the highest record time of the whole range. */
+    public long maxRecordTimeMillis() {
+        return isRecordBatch() ? storedRecordTime(0, NO_BATCH_TIME) : timestampMillis();
+    }
+
+    /** Returns the highest record time of this range and all earlier ones, including deleted ones; at least 0. */
+    public long highestRecordTimeSoFarMillis() {
+        return storedRecordTime(1, timestampMillis());
+    }
+
+    private long storedRecordTime(int field, long absent) {
+        return (encodedRow[0] & HAS_RECORD_TIMES_FLAG) == 0
+                ? absent
+                : (long) LONG_HANDLE.get(encodedRow, ttlsEndPosition(encodedRow, 0) + Long.BYTES * field);
     }
 
     /** Returns whether a message of this range may have a deadline. */

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.queue;
 
+import static io.argosy.broker.state.queue.ConsecutiveMessageRange.NO_BATCH_TIME;
 import static io.argosy.broker.state.queue.TopicOffsets.QUEUES_PER_BLOCK;
 import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
 
@@ -267,14 +268,19 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return cache.visibleEndOffsets.get(queueId);
     }
 
-    /** Reads the queue's end offset and end bytes from the store, unless they are cached. */
+    /** Reads the queue's end offset, end bytes and highest record time from the store, unless they are cached. */
     private void loadEndOffset(TopicOffsets cache, int topicId, int queueId) {
         if (cache.visibleEndOffsets.get(queueId) != UNKNOWN) {
             return;
         }
         Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, Long.MAX_VALUE);
-        // Cache the values, unless the applier thread has set newer ones in the meantime. The bytes come first, because
-        // a known offset tells other threads that both are known.
+        // Cache the values, unless the applier thread has set newer ones in the meantime. The offset comes last,
+        // because
+        // a known offset tells other threads that all are known.
+        cache.highestRecordTimes.compareAndSet(
+                queueId,
+                UNKNOWN,
+                last.map(ConsecutiveMessageRange::highestRecordTimeSoFarMillis).orElse(0L));
         cache.visibleCumulativeBytes.compareAndSet(
                 queueId,
                 UNKNOWN,
@@ -293,6 +299,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Like {@link #locate(int, int, long, int)}, but returns at most {@code rangesMax} message ranges. */
     public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax, int rangesMax) {
+        return locate(topicId, queueId, offset, messagesMax, rangesMax, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #locate(int, int, long, int, int)}, but ends with the range whose size reaches {@code bytesMax}. */
+    public List<ConsecutiveMessageRange> locate(
+            int topicId, int queueId, long offset, int messagesMax, int rangesMax, long bytesMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
@@ -303,7 +315,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             for (ConsecutiveMessageRange range : row.ranges()) {
                 if (range.endOffset() > from && range.baseOffset() < to) {
                     ranges.add(range.subRange(from, to));
-                    if (range.endOffset() >= to || ranges.size() >= rangesMax) {
+                    if (range.endOffset() >= to
+                            || ranges.size() >= rangesMax
+                            || range.cumulativeBytesAtEnd() - ranges.get(0).cumulativeBytesAtStart() >= bytesMax) {
                         return false;
                     }
                 }
@@ -324,6 +338,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long high = maxOffset(topicId, queueId);
         return reader.binarySearchOffset(
                 topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
+    }
+
+    /**
+     * Returns an offset below which all retained messages have a record time before the given one. The range at that
+     * offset reaches the time, unless a deleted message has reached it too, or the offset is {@link #maxOffset}.
+     */
+    public long lowerBoundOfRecordTime(int topicId, int queueId, long timeMillis) {
+        long low = minOffset(topicId, queueId);
+        long high = maxOffset(topicId, queueId);
+        return reader.binarySearchOffset(
+                topicId, queueId, low, high, range -> range.highestRecordTimeSoFarMillis() >= timeMillis);
     }
 
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
@@ -548,12 +573,84 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             TagHashes groups,
             MessageTtls ttls,
             int sizeBytes) {
+        return appendRow(
+                topic,
+                queueId,
+                logIndex,
+                firstOrdinal,
+                count,
+                timestampMillis,
+                NO_BATCH_TIME,
+                tags,
+                groups,
+                ttls,
+                sizeBytes);
+    }
+
+    /**
+     * Appends a Kafka record batch, and returns the offset of its first record.
+     *
+     * @param maxTimestampMillis the highest record time in the batch
+     * @param sharesEntry whether the entry has other batches. If so, call {@link #finishLogEntry} after its last
+     */
+    long appendRecordBatch(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            long maxTimestampMillis,
+            MessageTtls ttls,
+            int sizeBytes,
+            boolean sharesEntry) {
+        long batchTime = Math.max(-1, maxTimestampMillis); // No search finds a negative time.
+        TagHashes none = TagHashes.NONE;
+        return sharesEntry
+                ? appendToBuffer(
+                        topic,
+                        queueId,
+                        logIndex,
+                        firstOrdinal,
+                        count,
+                        timestampMillis,
+                        batchTime,
+                        none,
+                        ttls,
+                        sizeBytes)
+                : appendRow(
+                        topic,
+                        queueId,
+                        logIndex,
+                        firstOrdinal,
+                        count,
+                        timestampMillis,
+                        batchTime,
+                        none,
+                        none,
+                        ttls,
+                        sizeBytes);
+    }
+
+    private long appendRow(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            long batchTimeMillis,
+            TagHashes tags,
+            TagHashes groups,
+            MessageTtls ttls,
+            int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
         byte[] range = ConsecutiveMessageRange.encode(
                 logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore);
+        range = addRecordTimes(topic, queueId, range, timestampMillis, batchTimeMillis);
         pendingWrites.put(key(topic.topicId(), queueId, base), addTtls(topic, range, ttls));
         return base;
     }
@@ -569,13 +666,40 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             TagHashes tags,
             MessageTtls ttls,
             int sizeBytes) {
+        return appendToBuffer(
+                topic, queueId, logIndex, firstOrdinal, count, timestampMillis, NO_BATCH_TIME, tags, ttls, sizeBytes);
+    }
+
+    private long appendToBuffer(
+            TopicView topic,
+            int queueId,
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            long batchTimeMillis,
+            TagHashes tags,
+            MessageTtls ttls,
+            int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = getAndAddQueueBytes(topic, queueId, logIndex, sizeBytes);
         byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(
                 logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
+        run = addRecordTimes(topic, queueId, run, timestampMillis, batchTimeMillis);
         buffer.append(topic.topicId(), queueId, base, bytesBefore, addTtls(topic, run, ttls));
         savedMessages.onAppended(topic.topicId(), queueId, logIndex);
         return base;
+    }
+
+    /** Store times never decrease, so this leaves all ranges of a queue without record batches unchanged. */
+    private byte[] addRecordTimes(TopicView topic, int queueId, byte[] range, long storeMillis, long batchTimeMillis) {
+        TopicOffsets cache = offsetsOf(topic);
+        boolean isBatch = batchTimeMillis != NO_BATCH_TIME;
+        long highest = Math.max(cache.highestRecordTimes.get(queueId), isBatch ? batchTimeMillis : storeMillis);
+        cache.highestRecordTimes.setRelease(queueId, highest);
+        return isBatch || highest > storeMillis
+                ? ConsecutiveMessageRange.withRecordTimes(range, batchTimeMillis, highest)
+                : range;
     }
 
     private byte[] addTtls(TopicView topic, byte[] range, MessageTtls ttls) {

@@ -20,6 +20,9 @@ final class TopicOffsets {
     /** For each queue, the total size of the messages below {@link #visibleEndOffsets}; known whenever that offset is. */
     final AtomicLongArray visibleCumulativeBytes;
 
+    /** For each queue, the highest record time so far. It is loaded with the end offset, and only the applier uses it. */
+    final AtomicLongArray highestRecordTimes;
+
     final AtomicLong appendedBytes = new AtomicLong();
 
     /** Per queue. Only a lower bound after a later deletion, which {@code minOffsetTrimGenerations} detects. */
@@ -50,6 +53,7 @@ final class TopicOffsets {
         trimGenerationByQueueBlock = new AtomicLongArray(queueCount / QUEUES_PER_BLOCK + 1);
         firstMessages = new AtomicReferenceArray<>(queueCount);
         visibleCumulativeBytes = new AtomicLongArray(queueCount);
+        highestRecordTimes = new AtomicLongArray(queueCount);
         nextOffsets = new long[queueCount];
         nextCumulativeBytes = new long[queueCount];
         dirty = new boolean[queueCount];
@@ -57,6 +61,7 @@ final class TopicOffsets {
         for (int i = 0; i < queueCount; i++) {
             visibleEndOffsets.set(i, end);
             visibleCumulativeBytes.set(i, end);
+            highestRecordTimes.set(i, end);
         }
     }
 
@@ -66,6 +71,7 @@ final class TopicOffsets {
         for (int i = 0; i < nextOffsets.length; i++) {
             more.visibleEndOffsets.set(i, visibleEndOffsets.get(i));
             more.visibleCumulativeBytes.set(i, visibleCumulativeBytes.get(i));
+            more.highestRecordTimes.set(i, highestRecordTimes.get(i));
             more.nextCumulativeBytes[i] = nextCumulativeBytes[i];
             // The generation comes first, or a concurrent update could mark the old minimum as current.
             more.minOffsetTrimGenerations.set(i, minOffsetTrimGenerations.get(i));
