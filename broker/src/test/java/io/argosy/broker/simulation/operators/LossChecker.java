@@ -9,6 +9,7 @@ import io.argosy.proto.v1.PromotionReport;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Checks {@link Rule#NO_SILENT_LOSS} for one promotion. Create it before the command starts. */
 final class LossChecker {
@@ -52,9 +53,13 @@ final class LossChecker {
     /** Compares the promoted broker group with the acknowledged messages, and starts its history with those it has. */
     void check(PromotionReport printed, Promotion promotion, Primary promoted) {
         History replayed = store.writerOf(promotion.getTimeline());
-        replayed.messages.stream().filter(promoted::hasMessage).forEach(promoted.history.messages::add);
         promoted.history.takeOverMillis = request.getTakeOver() ? startMillis : 0;
         History original = hadTakenOverAtRestoreTime(replayed) ? replayed : expectedHistory.orElse(replayed);
+        // A restore to an earlier time brings back messages that retention deleted before the replayed timeline began.
+        Stream.concat(replayed.messages.stream(), original.messages.stream())
+                .distinct()
+                .filter(promoted::hasMessage)
+                .forEach(promoted.history.messages::add);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
                 Optional<Outcome> reason = lossReason(message, original, printed);

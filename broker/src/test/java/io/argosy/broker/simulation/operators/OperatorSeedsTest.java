@@ -83,6 +83,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void restoreToATimeBeforeATrimOfAnEarlierTimelineHasTheTrimmedMessages() {
+        assertThat(runWithoutViolation(60_021_622).describe())
+                .containsSubsequence("trims its log up to entry 29", "promoted at entry 39", "promoted at entry 25");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
