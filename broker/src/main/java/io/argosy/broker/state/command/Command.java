@@ -107,7 +107,9 @@ public interface Command {
         /** Deletes messages that {@link #SAVE} has copied. */
         RELEASE_SAVED(33),
         /** Records that a salvage could not read log entries from a damaged backup. */
-        LOST(36);
+        LOST(36),
+        /** Publishes Kafka record batches to queues of one topic. */
+        PUBLISH_RECORDS(37);
 
         private static final Kind[] VALUES = values();
 

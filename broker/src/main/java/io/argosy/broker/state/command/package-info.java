@@ -256,6 +256,17 @@
  * lastIndex            18          8
  * </pre>
  *
+ * PUBLISH_RECORDS ({@link io.argosy.broker.state.command.PublishRecords}), from feature level 19 on:
+ *
+ * <pre>
+ * topicId              10          4
+ * queueId              14          4
+ * userHash             18          8
+ * messageIdSeed        26          8
+ * batch                34             see {@code io.argosy.broker.state.records}
+ * further parts                       each a whole PUBLISH_RECORDS command with the same topic and time
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.state.group}.
  */

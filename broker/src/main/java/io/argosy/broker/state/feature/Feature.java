@@ -180,7 +180,10 @@ public enum Feature {
     /** The message IDs that named producers choose are deduplicated for the topic's deduplication window. */
     CHOSEN_MESSAGE_IDS(18, "deduplication of message IDs that the application chooses"),
     /** Settings that are copied from another broker group do not recreate a consumer group that was deleted later. */
-    DELETION_PRECEDENCE(18, "deletions of consumer groups take precedence over copied settings");
+    DELETION_PRECEDENCE(18, "deletions of consumer groups take precedence over copied settings"),
+
+    /** Kafka's record batches, idempotent producers and consumer groups; pinned topics; dots in names. */
+    KAFKA_PROTOCOL(19, "Kafka clients, pinned topics and dots in names");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -94,6 +94,7 @@ public final class MessageEntry {
                 }
                 yield parts;
             }
+            case PUBLISH_RECORDS -> List.of();
             case KEEP, SAVE -> List.of(); // They hold only copies, which are read from the state store.
             case CREATE_TOPIC, DELETE_TOPIC, DELETED_TOPIC, CONFIGURE, REPLACE_SETTINGS, NOTE_CHANGE -> List.of();
             case CONFIGURE_GROUP, DELETE_GROUP, DELETED_GROUP, FORGET_TOPIC, KEEP_FILTERS -> List.of();

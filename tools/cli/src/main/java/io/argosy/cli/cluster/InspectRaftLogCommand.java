@@ -203,7 +203,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
             body.put("command", kind.name()).put("time", time.toString());
             String details = switch (kind) {
                 case PUBLISH, PUBLISH_COMPACT, HOLD, HOLD_COMPACT -> describePublish(body, MessageEntry.of(entry, 0));
-                case PUBLISH_MULTI -> describePublish(body, MessageEntry.allOf(entry));
+                case PUBLISH_MULTI, PUBLISH_RECORDS -> describePublish(body, MessageEntry.allOf(entry));
                 case CREATE_TOPIC -> {
                     if (ExtendTopicToBrokerGroup.isEncodedIn(payload)) {
                         ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);

@@ -1,0 +1,41 @@
+package io.argosy.broker.api;
+
+import io.argosy.broker.state.records.RecordBatchOutcome;
+import java.nio.ByteBuffer;
+
+/**
+ * Publishes Kafka record batches ({@link io.argosy.broker.state.records.RecordBatch}), which are stored without being
+ * re-encoded. A batch is stored completely or not at all. Retries of an idempotent producer are deduplicated. No topic is
+ * auto-created.
+ */
+public interface RecordBatchPublisher {
+    /**
+     * Starts publishing the batches of one request.
+     *
+     * @param decompressedBytesAllowed how much the caller's rate limit lets this request decompress
+     */
+    Writer openWriter(Caller caller, long decompressedBytesAllowed);
+
+    /** @param minOffset the offset of the queue's oldest retained message */
+    record Result(RecordBatchOutcome outcome, long minOffset) {}
+
+    /** Validates and proposes batches on the calling thread, so they enter the log in call order. Not thread-safe. */
+    interface Writer {
+        /**
+         * Publishes one batch. A small batch may be buffered until {@link #flush}, so that it can share a log entry.
+         *
+         * <p>An invalid batch is rejected with {@link ErrorCode#MESSAGE_CORRUPTED} (its checksum),
+         * {@link ErrorCode#PAYLOAD_TOO_LARGE}, {@link ErrorCode#ILLEGAL_DELIVERY_TIME} (a timestamp) or
+         * {@link ErrorCode#BAD_REQUEST}.
+         *
+         * @param batch must not change until {@link #flush} returns
+         */
+        void publish(QueueName queue, ByteBuffer batch, Completion<Result> completion);
+
+        /** Publishes the buffered batches. Must be called after the last batch. */
+        void flush();
+
+        /** Returns how many bytes the validation has decompressed so far, including those of rejected batches. */
+        long decompressedBytes();
+    }
+}

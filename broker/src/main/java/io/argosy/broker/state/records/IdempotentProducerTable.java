@@ -1,0 +1,226 @@
+package io.argosy.broker.state.records;
+
+import io.argosy.broker.state.records.RecordBatchOutcome.Status;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Remembers the last batches of each idempotent producer in each queue, and decides whether a batch is the next one, a
+ * duplicate, or out of sequence. A row is deleted when it was unused for {@link #RETENTION}, or when it is the least
+ * recently used one of a full table. The rows of deleted topics go the same way. Applier thread only.
+ *
+ * <p>The rows are in {@link Family#RECENT_IDS}, big endian, with sizes in bytes. A row's <i>renewal</i> is the log entry
+ * from which its age counts. Changing a limit, except for that of the cache, needs a new feature level.
+ *
+ * <pre>
+ * key                                   value
+ * 0x83, {@link Key} (32)                renewal index (8) and time (8), epoch (2); then for each batch, newest first:
+ *                                       sequence number (4), records (2), offset (8)
+ * 0x84, renewal index (8), Key (32)     renewal time (8)
+ * 0x85                                  number of rows 0x83 (4)
+ * </pre>
+ */
+@SuppressWarnings("ByteBufferBackingArray") // Safe, because every buffer wraps a whole array.
+public final class IdempotentProducerTable {
+    public static final int ROWS_MAX = 1_000_000;
+
+    /** Long, because librdkafka stops permanently if the broker has forgotten the producer of a retried batch. */
+    public static final Duration RETENTION = Duration.ofDays(7);
+
+    /** Clients keep at most this many batches in flight for a queue. */
+    private static final int BATCHES_MAX = 5;
+
+    /** A row in use is renewed only this often, so that most batches change one row instead of three. */
+    private static final long RENEWAL_MILLIS = 60_000;
+
+    /** Each log entry deletes up to this many more rows than it can add, so that deletions catch up. */
+    private static final int EXTRA_DELETIONS = 256;
+
+    private static final int CACHED_ROWS_MAX = 1 << 14;
+
+    private static final byte PRODUCER_ROW = (byte) 0x83;
+    private static final byte RENEWAL_ROW = (byte) 0x84;
+    private static final byte[] COUNT_KEY = {(byte) 0x85};
+    private static final int KEY_BYTES = 32;
+    private static final int RENEWAL_TIME_POSITION = 8;
+    private static final int EPOCH_POSITION = 16;
+    private static final int BATCHES_POSITION = 18;
+    private static final int BATCH_BYTES = 14;
+    private static final byte[] NO_ROW = {};
+
+    /**
+     * One producer in one queue.
+     *
+     * @param topicNameHash producers number their batches per topic name, so a topic that is restored under another name
+     *     must not find its former rows
+     */
+    public record Key(int topicId, int queueId, long topicNameHash, long userHash, long producerId) {
+        private static final Key LOWEST = new Key(0, 0, 0, 0, 0);
+
+        private static Key read(ByteBuffer source) {
+            return new Key(source.getInt(), source.getInt(), source.getLong(), source.getLong(), source.getLong());
+        }
+
+        private byte[] ofProducerRow() {
+            return appendTo(ByteBuffer.allocate(1 + KEY_BYTES).put(PRODUCER_ROW));
+        }
+
+        private byte[] ofRenewalRow(long logIndex) {
+            return appendTo(ByteBuffer.allocate(9 + KEY_BYTES).put(RENEWAL_ROW).putLong(logIndex));
+        }
+
+        private byte[] appendTo(ByteBuffer prefix) {
+            prefix.putInt(topicId).putInt(queueId).putLong(topicNameHash);
+            return prefix.putLong(userHash).putLong(producerId).array();
+        }
+    }
+
+    private final StateStore store;
+    private final int rowsMax;
+    private final StoreWriteBuffer renewalWrites = new StoreWriteBuffer(Family.RECENT_IDS);
+
+    /** The rows that were last written to the store. */
+    private final Map<Key, byte[]> cache = new LinkedHashMap<>(16, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<Key, byte[]> eldest) {
+            return size() > CACHED_ROWS_MAX;
+        }
+    };
+
+    /** The changes that the store lacks. */
+    private Map<Key, byte[]> changedRows = new HashMap<>();
+
+    private int rowCount;
+
+    // Lower bounds for the oldest renewal. They only avoid scans that would find nothing, or only tombstones.
+    private long oldestRenewalIndex;
+    private long oldestRenewalMillis = Long.MIN_VALUE;
+
+    public IdempotentProducerTable(StateStore store, int rowsMax) {
+        this.store = store;
+        this.rowsMax = rowsMax;
+        this.rowCount = store.get(Family.RECENT_IDS, COUNT_KEY)
+                .map(value -> ByteBuffer.wrap(value).getInt())
+                .orElse(0);
+    }
+
+    /** Deletes expired rows, and makes space for the batches of a log entry. Call it before the entry's first batch. */
+    public void deleteOldRows(long nowMillis, int batchCount) {
+        long expiredBeforeMillis = nowMillis - RETENTION.toMillis() - RENEWAL_MILLIS;
+        if (rowCount == 0 || (oldestRenewalMillis >= expiredBeforeMillis && rowCount + batchCount <= rowsMax)) {
+            return;
+        }
+        int rowsLeftMin = rowCount - batchCount - EXTRA_DELETIONS;
+        store.scan(Family.RECENT_IDS, Key.LOWEST.ofRenewalRow(oldestRenewalIndex), COUNT_KEY, (key, value) -> {
+            ByteBuffer renewal = ByteBuffer.wrap(key).position(1);
+            oldestRenewalIndex = renewal.getLong();
+            oldestRenewalMillis = ByteBuffer.wrap(value).getLong();
+            if (oldestRenewalMillis >= expiredBeforeMillis && rowCount + batchCount <= rowsMax) {
+                return false;
+            }
+            renewalWrites.delete(key);
+            changedRows.put(Key.read(renewal), NO_ROW);
+            return --rowCount > rowsLeftMin;
+        });
+    }
+
+    /** Decides about a batch. If the result is {@link Status#STORED}, the caller must append it at {@code nextOffset}. */
+    public RecordBatchOutcome admit(Key key, RecordBatch batch, long nextOffset, long logIndex, long nowMillis) {
+        ByteBuffer row = ByteBuffer.wrap(find(key));
+        int keptBytes = 0;
+        if (!row.hasRemaining() || batch.producerEpoch() > row.getShort(EPOCH_POSITION)) {
+            // Storing a later batch first would lose the earlier ones, which could then never be stored.
+            if (batch.baseSequence() != 0) {
+                return RecordBatchOutcome.rejected(
+                        row.hasRemaining() ? Status.OUT_OF_SEQUENCE : Status.UNKNOWN_PRODUCER);
+            }
+        } else if (batch.producerEpoch() < row.getShort(EPOCH_POSITION)) {
+            return RecordBatchOutcome.rejected(Status.STALE_EPOCH);
+        } else if (batch.baseSequence()
+                == RecordBatch.sequenceAfter(row.getInt(BATCHES_POSITION), row.getChar(BATCHES_POSITION + 4))) {
+            keptBytes = Math.min(row.limit() - BATCHES_POSITION, (BATCHES_MAX - 1) * BATCH_BYTES);
+        } else {
+            return findOriginal(row, batch);
+        }
+        ByteBuffer updated = ByteBuffer.allocate(BATCHES_POSITION + BATCH_BYTES + keptBytes);
+        if (row.hasRemaining() && nowMillis - row.getLong(RENEWAL_TIME_POSITION) < RENEWAL_MILLIS) {
+            updated.put(row.array(), 0, EPOCH_POSITION);
+        } else {
+            renew(key, row, logIndex, nowMillis);
+            updated.putLong(logIndex).putLong(nowMillis);
+        }
+        updated.putShort(batch.producerEpoch());
+        updated.putInt(batch.baseSequence()).putChar((char) batch.count()).putLong(nextOffset);
+        if (keptBytes > 0) {
+            updated.put(row.array(), BATCHES_POSITION, keptBytes);
+        }
+        changedRows.put(key, updated.array());
+        return new RecordBatchOutcome(Status.STORED, nextOffset);
+    }
+
+    private static RecordBatchOutcome findOriginal(ByteBuffer row, RecordBatch batch) {
+        for (int at = BATCHES_POSITION; at < row.limit(); at += BATCH_BYTES) {
+            if (row.getInt(at) == batch.baseSequence() && row.getChar(at + 4) == batch.count()) {
+                return new RecordBatchOutcome(Status.DUPLICATE, row.getLong(at + 6));
+            }
+        }
+        return RecordBatchOutcome.rejected(Status.OUT_OF_SEQUENCE);
+    }
+
+    private void renew(Key key, ByteBuffer row, long logIndex, long nowMillis) {
+        if (row.hasRemaining()) {
+            renewalWrites.delete(key.ofRenewalRow(row.getLong(0)));
+        } else {
+            rowCount++;
+        }
+        renewalWrites.put(
+                key.ofRenewalRow(logIndex),
+                ByteBuffer.allocate(8).putLong(nowMillis).array());
+    }
+
+    private byte[] find(Key key) {
+        byte[] row = changedRows.get(key);
+        row = row != null ? row : cache.get(key);
+        return row != null
+                ? row
+                : store.get(Family.RECENT_IDS, key.ofProducerRow()).orElse(NO_ROW);
+    }
+
+    /**
+     * Returns whether the changes must be written before the next log entry. {@link #deleteOldRows} scans the store, and
+     * must find the same rows however a replica batches its entries.
+     */
+    public boolean mustWrite() {
+        return !renewalWrites.isEmpty();
+    }
+
+    public void writeTo(StateStore.Batch batch) {
+        if (changedRows.isEmpty()) {
+            return;
+        }
+        if (mustWrite()) {
+            renewalWrites.drainTo(batch);
+            batch.put(
+                    Family.RECENT_IDS,
+                    COUNT_KEY,
+                    ByteBuffer.allocate(4).putInt(rowCount).array());
+        }
+        changedRows.forEach((key, row) -> {
+            if (row.length == 0) {
+                batch.delete(Family.RECENT_IDS, key.ofProducerRow());
+                cache.remove(key);
+            } else {
+                batch.put(Family.RECENT_IDS, key.ofProducerRow(), row);
+                cache.put(key, row);
+            }
+        });
+        // Clearing the map would keep its table, whose size every later iteration pays for.
+        changedRows = new HashMap<>();
+    }
+}

@@ -1,0 +1,125 @@
+package io.argosy.broker.state.records;
+
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/** An immutable view of one record batch, whose layout the package documentation specifies. */
+public final class RecordBatch {
+    public static final int LENGTH_POSITION = 8;
+    public static final int LEADER_EPOCH_POSITION = 12;
+    public static final int FORMAT_POSITION = 16;
+    public static final int CHECKSUM_POSITION = 17;
+    public static final int ATTRIBUTES_POSITION = 21;
+    public static final int LAST_OFFSET_DELTA_POSITION = 23;
+    public static final int BASE_TIMESTAMP_POSITION = 27;
+    public static final int MAX_TIMESTAMP_POSITION = 35;
+    public static final int PRODUCER_ID_POSITION = 43;
+    public static final int PRODUCER_EPOCH_POSITION = 51;
+    public static final int BASE_SEQUENCE_POSITION = 53;
+    public static final int COUNT_POSITION = 57;
+    public static final int HEADER_BYTES = 61;
+
+    public static final byte FORMAT = 2;
+    public static final int LOG_APPEND_TIME_FLAG = 0x08;
+    static final int CODEC_MASK = 0x07;
+
+    /** The queue index numbers the messages of a log entry with 16 bits. */
+    public static final int RECORDS_MAX = 0xffff;
+
+    /** The maximum size of a batch's records after decompression. Stored batches rely on it, so it cannot be lowered. */
+    public static final int DECOMPRESSED_BYTES_MAX = 16 << 20;
+
+    private final ByteBuffer bytes;
+
+    private RecordBatch(ByteBuffer bytes) {
+        this.bytes = bytes;
+    }
+
+    /**
+     * Wraps the batch that begins at the buffer's position, without copying or validating it. Other bytes may follow it.
+     *
+     * @throws IllegalArgumentException if the batch is truncated
+     */
+    public static RecordBatch of(ByteBuffer source) {
+        if (!isComplete(source)) {
+            throw new IllegalArgumentException("truncated record batch of " + source.remaining() + " bytes");
+        }
+        return new RecordBatch(source.slice(source.position(), declaredBytes(source)));
+    }
+
+    /** Returns whether the buffer has a header at its position, and as many bytes as that header declares. */
+    public static boolean isComplete(ByteBuffer source) {
+        return source.remaining() >= HEADER_BYTES
+                && declaredBytes(source) >= HEADER_BYTES
+                && declaredBytes(source) <= source.remaining();
+    }
+
+    private static int declaredBytes(ByteBuffer source) {
+        return LEADER_EPOCH_POSITION + source.getInt(source.position() + LENGTH_POSITION);
+    }
+
+    /** Computes the checksum of the batch between the buffer's position and limit. */
+    public static int checksumOf(ByteBuffer batch) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(batch.duplicate().position(batch.position() + ATTRIBUTES_POSITION));
+        return (int) checksum.getValue();
+    }
+
+    /** Returns a view of the whole batch, which begins at index 0. */
+    public ByteBuffer bytes() {
+        return bytes.duplicate();
+    }
+
+    public int sizeBytes() {
+        return bytes.limit();
+    }
+
+    public int count() {
+        return bytes.getInt(COUNT_POSITION);
+    }
+
+    /** Unlike {@link #codec}, this does not fail for a batch that has not been validated. */
+    public boolean hasCodec(RecordCodec codec) {
+        return (bytes.getShort(ATTRIBUTES_POSITION) & CODEC_MASK) == codec.code();
+    }
+
+    public RecordCodec codec() {
+        return RecordCodec.ofCode(bytes.getShort(ATTRIBUTES_POSITION) & CODEC_MASK);
+    }
+
+    /** Returns the highest timestamp of the records. It is exact in a stored batch, and -1 if no record has one. */
+    public long maxTimestampMillis() {
+        return bytes.getLong(MAX_TIMESTAMP_POSITION);
+    }
+
+    public boolean isIdempotent() {
+        return producerId() >= 0;
+    }
+
+    public long producerId() {
+        return bytes.getLong(PRODUCER_ID_POSITION);
+    }
+
+    public short producerEpoch() {
+        return bytes.getShort(PRODUCER_EPOCH_POSITION);
+    }
+
+    public int baseSequence() {
+        return bytes.getInt(BASE_SEQUENCE_POSITION);
+    }
+
+    /** Returns the sequence number of the batch that follows one with the given values. It wraps to 0. */
+    public static int sequenceAfter(int baseSequence, int count) {
+        return (baseSequence + count) & Integer.MAX_VALUE;
+    }
+
+    /** Returns a cursor before the first record. Each call decompresses the batch, which cannot fail for a stored one. */
+    public RecordCursor cursor() {
+        return cursor(new DecompressionBuffer(DECOMPRESSED_BYTES_MAX));
+    }
+
+    RecordCursor cursor(DecompressionBuffer buffer) {
+        ByteBuffer records = codec().decompress(bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES), buffer);
+        return new RecordCursor(records, count(), bytes.getLong(BASE_TIMESTAMP_POSITION));
+    }
+}

@@ -1,0 +1,31 @@
+package io.argosy.broker.state.records;
+
+/**
+ * The result of applying one record batch.
+ *
+ * @param baseOffset the queue offset of the first record; -1 unless the batch {@linkplain #isInQueue is in the queue}
+ */
+public record RecordBatchOutcome(Status status, long baseOffset) {
+    /** Whether the batch was stored, and otherwise why not. */
+    public enum Status {
+        STORED,
+        /** The batch is one of its producer's last five in this queue. The offset is that of the original. */
+        DUPLICATE,
+        /** The queue does not know the producer, and the batch does not begin with sequence number 0. */
+        UNKNOWN_PRODUCER,
+        /** The queue has a batch of the same producer with a higher epoch. */
+        STALE_EPOCH,
+        /** The batch does not continue the sequence numbers of its producer. */
+        OUT_OF_SEQUENCE,
+        /** The topic was deleted after the leader had proposed the batch. */
+        NO_SUCH_QUEUE
+    }
+
+    public static RecordBatchOutcome rejected(Status status) {
+        return new RecordBatchOutcome(status, -1);
+    }
+
+    public boolean isInQueue() {
+        return baseOffset >= 0;
+    }
+}

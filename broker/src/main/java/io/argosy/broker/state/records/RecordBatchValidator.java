@@ -1,0 +1,135 @@
+package io.argosy.broker.state.records;
+
+import static io.argosy.broker.state.records.InvalidBatchException.require;
+
+import io.argosy.broker.state.records.InvalidBatchException.Problem;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+
+/**
+ * Validates the record batches of one request, so that the applier can trust their headers and every reader can decode
+ * their records. Not thread-safe.
+ */
+public final class RecordBatchValidator {
+    private static final long TIMESTAMP_AHEAD_MILLIS_MAX = Duration.ofHours(1).toMillis();
+    private static final int TRANSACTION_FLAGS = 0x30;
+
+    /** A decoder that fails has not reported its last block, so that block counts with the largest size of any codec. */
+    private static final int FAILED_BLOCK_BYTES = 4 << 20;
+
+    private final int batchBytesMax;
+    private final int valueBytesMax;
+    private final long nowMillis;
+    private final long decompressedBytesMax;
+    private final DecompressionBuffer buffer = new DecompressionBuffer(0);
+    private long decompressedBytes;
+
+    /** @param decompressedBytesMax the limit for all batches together */
+    public RecordBatchValidator(int batchBytesMax, int valueBytesMax, long nowMillis, long decompressedBytesMax) {
+        this.batchBytesMax = batchBytesMax;
+        this.valueBytesMax = valueBytesMax;
+        this.nowMillis = nowMillis;
+        this.decompressedBytesMax = decompressedBytesMax;
+    }
+
+    /** Returns how many bytes were decompressed so far, including those of invalid batches. */
+    public long decompressedBytes() {
+        return decompressedBytes;
+    }
+
+    /**
+     * Returns the batch to store. That is a view of the bytes, or a corrected copy if the header's highest timestamp is
+     * wrong: some clients, such as sarama, leave that field to the broker.
+     *
+     * @throws InvalidBatchException unless the bytes are exactly one valid batch
+     */
+    public RecordBatch validate(ByteBuffer bytes) {
+        RecordBatch batch = validateHeader(bytes.slice());
+        long maxTimestampMillis = -1;
+        for (RecordCursor cursor = decompress(batch); cursor.next(); ) {
+            requireAtMost(valueBytesMax, cursor.valueBytes(), "bytes in a value");
+            maxTimestampMillis = Math.max(maxTimestampMillis, cursor.timestampMillis());
+            while (cursor.nextHeader()) {
+                // The cursor checks each header.
+            }
+        }
+        if (maxTimestampMillis > nowMillis + TIMESTAMP_AHEAD_MILLIS_MAX) {
+            throw new InvalidBatchException(
+                    Problem.TIMESTAMP,
+                    "the timestamp " + maxTimestampMillis + " is more than an hour ahead of the broker's time "
+                            + nowMillis + "; check the producer's clock, and that it sends milliseconds");
+        }
+        if (maxTimestampMillis == batch.maxTimestampMillis()) {
+            return batch;
+        }
+        ByteBuffer copy =
+                ByteBuffer.allocate(batch.sizeBytes()).put(batch.bytes()).flip();
+        copy.putLong(RecordBatch.MAX_TIMESTAMP_POSITION, maxTimestampMillis);
+        return RecordBatch.of(copy.putInt(RecordBatch.CHECKSUM_POSITION, RecordBatch.checksumOf(copy)));
+    }
+
+    private RecordBatch validateHeader(ByteBuffer bytes) {
+        require(
+                bytes.limit() <= RecordBatch.FORMAT_POSITION
+                        || bytes.get(RecordBatch.FORMAT_POSITION) == RecordBatch.FORMAT,
+                "only record format 2 is supported; configure the client for Kafka 0.11 or later");
+        require(RecordBatch.isComplete(bytes), "the record batch is missing or truncated");
+        RecordBatch batch = RecordBatch.of(bytes);
+        require(batch.sizeBytes() == bytes.limit(), "a request must have exactly one record batch for each partition");
+        requireAtMost(batchBytesMax, batch.sizeBytes(), "bytes");
+        if (bytes.getInt(RecordBatch.CHECKSUM_POSITION) != RecordBatch.checksumOf(bytes)) {
+            throw new InvalidBatchException(Problem.CORRUPT, "the record batch has a wrong checksum");
+        }
+        int flags = bytes.getShort(RecordBatch.ATTRIBUTES_POSITION) & ~RecordBatch.CODEC_MASK;
+        require((flags & TRANSACTION_FLAGS) == 0, "transactional and control batches are not supported");
+        if (flags == RecordBatch.LOG_APPEND_TIME_FLAG) {
+            throw new InvalidBatchException(Problem.TIMESTAMP, "a producer must use the timestamp type CreateTime");
+        }
+        require(flags == 0, "the batch has attributes that a producer must not set");
+        require(bytes.getLong(0) == 0, "the base offset of the batch must be 0");
+        require(
+                batch.count() > 0 && bytes.getInt(RecordBatch.LAST_OFFSET_DELTA_POSITION) == batch.count() - 1,
+                "the record count of the batch must be positive and match its last offset");
+        requireAtMost(RecordBatch.RECORDS_MAX, batch.count(), "records");
+        require(
+                !batch.isIdempotent() || (batch.producerEpoch() >= 0 && batch.baseSequence() >= 0),
+                "a batch with a producer ID must have an epoch and a sequence number");
+        return batch;
+    }
+
+    private RecordCursor decompress(RecordBatch batch) {
+        if (batch.codec() == RecordCodec.NONE) {
+            return batch.cursor(buffer);
+        }
+        long bytesLeft = decompressedBytesMax - decompressedBytes;
+        if (bytesLeft <= 0) {
+            throw requestLimitExceeded();
+        }
+        buffer.reset((int) Math.min(bytesLeft, RecordBatch.DECOMPRESSED_BYTES_MAX));
+        try {
+            return batch.cursor(buffer);
+        } catch (InvalidBatchException e) {
+            if (e.problem() != Problem.TOO_LARGE) {
+                decompressedBytes += FAILED_BLOCK_BYTES;
+            } else if (bytesLeft < RecordBatch.DECOMPRESSED_BYTES_MAX) {
+                throw requestLimitExceeded();
+            }
+            throw e;
+        } finally {
+            decompressedBytes += buffer.size();
+        }
+    }
+
+    private InvalidBatchException requestLimitExceeded() {
+        return new InvalidBatchException(
+                Problem.REQUEST_LIMIT,
+                "this request may decompress to at most " + decompressedBytesMax + " bytes; send the batch again");
+    }
+
+    private static void requireAtMost(int limit, int actual, String unit) {
+        if (actual > limit) {
+            throw new InvalidBatchException(
+                    Problem.TOO_LARGE, "the batch has " + actual + " " + unit + ", at most " + limit + " are allowed");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.argosy.broker.state.records;
+
+import com.github.luben.zstd.RecyclingBufferPool;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.argosy.broker.state.records.InvalidBatchException.Problem;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.zip.DataFormatException;
+import net.jpountz.lz4.LZ4Exception;
+
+/**
+ * The compression codecs of record batches, in the order of their codes. Consumers decompress a stored batch themselves,
+ * and one that they cannot read would block its queue. The decoders therefore accept only forms that all clients read.
+ */
+public enum RecordCodec {
+    NONE,
+    GZIP,
+    SNAPPY,
+    LZ4,
+    ZSTD;
+
+    private static final RecordCodec[] VALUES = values();
+
+    int code() {
+        return ordinal();
+    }
+
+    static RecordCodec ofCode(int code) {
+        InvalidBatchException.require(code < VALUES.length, "the compression codec is unknown");
+        return VALUES[code];
+    }
+
+    /** Returns the decompressed bytes: a view of the target, or the source itself if it is not compressed. */
+    ByteBuffer decompress(ByteBuffer source, DecompressionBuffer target) {
+        if (this == NONE) {
+            return source;
+        }
+        // The decoders read arrays, which a read-only or direct buffer does not expose.
+        ByteBuffer input = source.hasArray()
+                ? source
+                : ByteBuffer.allocate(source.remaining()).put(source).flip();
+        input.order(ByteOrder.LITTLE_ENDIAN);
+        target.reserveFor(input.remaining());
+        try {
+            switch (this) {
+                case GZIP -> GzipDecoder.decode(input, target);
+                case SNAPPY -> SnappyDecoder.decode(input, target);
+                case LZ4 -> Lz4FrameDecoder.decode(input, target);
+                default -> Zstandard.decode(input, target);
+            }
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+            throw new InvalidBatchException(Problem.INVALID, "the " + this + " data is truncated");
+        } catch (IOException | DataFormatException | LZ4Exception e) {
+            throw new InvalidBatchException(Problem.INVALID, "the " + this + " data is malformed: " + e.getMessage());
+        }
+        return target.content();
+    }
+
+    /** Returns a view of the next bytes of the source, and skips them. */
+    static ByteBuffer take(ByteBuffer source, int bytes) {
+        ByteBuffer taken = source.slice(source.position(), bytes).order(source.order());
+        source.position(source.position() + bytes);
+        return taken;
+    }
+
+    /** A class of its own, so that the other codecs work without the library. */
+    private static final class Zstandard {
+        static void decode(ByteBuffer source, DecompressionBuffer target) throws IOException {
+            var bytes = new ByteArrayInputStream(source.array(), source.arrayOffset(), source.limit());
+            try (InputStream stream = new ZstdInputStreamNoFinalizer(bytes, RecyclingBufferPool.INSTANCE)) {
+                int read;
+                while ((read = stream.read(target.reserve(1), target.size(), target.writableBytes())) >= 0) {
+                    target.advance(read);
+                }
+            }
+        }
+    }
+}
