@@ -134,6 +134,10 @@
       <artifactId>jackson-databind</artifactId>
       <version>${jackson3.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

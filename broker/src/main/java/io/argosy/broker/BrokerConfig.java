@@ -40,6 +40,7 @@ import java.util.stream.Collectors;
  * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
  * @param disconnectTimeout how long a push consumer of Argosy's client keeps its messages without a connection
  * @param acceptsRemotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
+ * @param acceptsKafkaClients whether the client port also accepts the Kafka protocol
  * @param openTo which clients may connect while access control is not enforced
  * @param raft the timing, limits and log storage of Raft
  * @param topics the defaults for new topics
@@ -63,6 +64,7 @@ public record BrokerConfig(
         int connectionsPerAddress,
         Duration disconnectTimeout,
         boolean acceptsRemotingClients,
+        boolean acceptsKafkaClients,
         OpenTo openTo,
         Raft raft,
         TopicDefaults topics,
@@ -130,6 +132,7 @@ public record BrokerConfig(
                 0,
                 ClientRegistry.DISCONNECTED_EXPIRY,
                 true,
+                false,
                 OpenTo.EVERYBODY,
                 Raft.DEFAULT,
                 TopicDefaults.DEFAULT,
@@ -140,30 +143,34 @@ public record BrokerConfig(
     }
 
     public BrokerConfig withGroup(String other) {
-        return copyWith(other, replica, listen, tls, raft, backup);
+        return copyWith(other, replica, listen, tls, raft, backup, acceptsKafkaClients);
     }
 
     /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
-        return copyWith(group, replica, listen, tls, other, backup);
+        return copyWith(group, replica, listen, tls, other, backup, acceptsKafkaClients);
     }
 
     /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
-        return copyWith(group, replica, other, tls, raft, backup);
+        return copyWith(group, replica, other, tls, raft, backup, acceptsKafkaClients);
     }
 
     public BrokerConfig withTls(ServerTlsConfig other) {
-        return copyWith(group, replica, listen, other, raft, backup);
+        return copyWith(group, replica, listen, other, raft, backup, acceptsKafkaClients);
     }
 
     public BrokerConfig withBackup(BackupConfig other) {
-        return copyWith(group, replica, listen, tls, raft, other);
+        return copyWith(group, replica, listen, tls, raft, other, acceptsKafkaClients);
+    }
+
+    public BrokerConfig withKafka(boolean accepted) {
+        return copyWith(group, replica, listen, tls, raft, backup, accepted);
     }
 
     /** Returns a copy with another replica ID, as after a disk replacement. Requires a configured host list. */
     BrokerConfig withReplica(int id) {
-        return copyWith(group, id, listen, tls, raft, backup);
+        return copyWith(group, id, listen, tls, raft, backup, acceptsKafkaClients);
     }
 
     private BrokerConfig copyWith(
@@ -172,7 +179,8 @@ public record BrokerConfig(
             Listen newListen,
             ServerTlsConfig newTls,
             Raft newRaft,
-            BackupConfig newBackup) {
+            BackupConfig newBackup,
+            boolean newKafka) {
         return new BrokerConfig(
                 newGroup,
                 newReplica,
@@ -187,6 +195,7 @@ public record BrokerConfig(
                 connectionsPerAddress,
                 disconnectTimeout,
                 acceptsRemotingClients,
+                newKafka,
                 openTo,
                 newRaft,
                 topics,

@@ -106,6 +106,12 @@ final class BrokerConfigKeys {
             ClientRegistry.DISCONNECTED_EXPIRY,
             "How long a push consumer of the Argosy Java client keeps its unacknowledged messages after its connection"
                     + " closes. If it reconnects later, two consumers can process one message at the same time");
+    static final ConfigKey<Boolean> CLIENT_KAFKA = ConfigKey.of(
+            "client.kafka",
+            ConfigValueType.bool(),
+            false,
+            "Whether the client port also accepts Kafka clients. They cannot authenticate, and need a single broker group"
+                    + " with a separate address for each replica. Use the same value on all replicas");
     static final ConfigKey<OpenTo> CLIENT_ANONYMOUS_ACCESS_SCOPE = ConfigKey.of(
             "client.openTo",
             ConfigValueType.oneOf(OpenTo.class),
@@ -279,6 +285,7 @@ final class BrokerConfigKeys {
             CLIENT_CONNECTIONS_PER_ADDRESS,
             CLIENT_DISCONNECT_TIMEOUT,
             ServerConfigKeys.CLIENT_REMOTING,
+            CLIENT_KAFKA,
             CLIENT_ANONYMOUS_ACCESS_SCOPE,
             PEER_HOST,
             PEER_PORT,
@@ -363,6 +370,7 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
                         c.get(CLIENT_DISCONNECT_TIMEOUT),
                         c.get(ServerConfigKeys.CLIENT_REMOTING),
+                        c.get(CLIENT_KAFKA),
                         c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
                         new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),
                         new TopicDefaults(

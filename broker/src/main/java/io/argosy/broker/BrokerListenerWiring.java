@@ -11,6 +11,7 @@ import io.argosy.broker.protocol.admin.AdminDependencies;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.ClientProtocol;
+import io.argosy.broker.protocol.kafka.KafkaHandlerWiring;
 import io.argosy.broker.protocol.registration.BrokerGroupConnections;
 import io.argosy.broker.protocol.registration.BrokerRoutes;
 import io.argosy.broker.protocol.registration.ClusterRoutes;
@@ -145,7 +146,8 @@ final class BrokerListenerWiring {
                 config.acceptsRemotingClients()
                         ? Optional.of(remotingDependencies(services, lifecycle))
                         : Optional.empty(),
-                protocols);
+                protocols,
+                config.acceptsKafkaClients() ? List.of(KafkaHandlerWiring.start(services, lifecycle)) : List.of());
         clientServer = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(
                 () -> replica.timers.schedule(0, () -> clientServer.telemetry().closeOnNamespaceChange()));

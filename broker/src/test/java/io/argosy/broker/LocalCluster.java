@@ -238,6 +238,7 @@ final class LocalCluster implements AutoCloseable {
                         dataDir(directory, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
+                .withKafka(true)
                 .withRaft(new BrokerConfig.Raft(timing(), limits, storage));
     }
 

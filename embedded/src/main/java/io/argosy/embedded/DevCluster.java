@@ -30,6 +30,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,9 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
     /** Shorter than in production, so that the backup has nearly everything when the developer stops the cluster. */
     private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(1);
+
+    /** The setting {@code client.kafka}, from the same variable as in a broker process. */
+    private static final boolean KAFKA = Boolean.parseBoolean(System.getenv("ARGOSY_CLIENT_KAFKA"));
 
     /** Determines the cluster's log segment size and election timeouts. */
     private enum Purpose {
@@ -285,6 +289,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             List.of(ports.namesrvAt(1)))
                     .withGroup(brokerGroupName(group))
                     .withTls(TLS_CONFIG)
+                    .withKafka(KAFKA)
                     .withBackup(BackupConfig.toDirectory(
                             secretFile.resolveSibling("backup"),
                             BACKUP_INTERVAL,
@@ -388,6 +393,16 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     /** Returns the name server's address for clients on other hosts. */
     public String advertisedEndpoints() {
         return hosts.advertised(ports.namesrvAt(0)).toString();
+    }
+
+    /** Returns {@code bootstrap.servers} for Kafka clients, if the cluster serves them. */
+    public Optional<String> kafkaBootstrapServers() {
+        if (!KAFKA || servingGroups().size() > 1) {
+            return Optional.empty();
+        }
+        return Optional.of(ports.addresses().values().stream()
+                .map(replica -> hosts.advertised(replica.client()).toString())
+                .collect(Collectors.joining(",")));
     }
 
     public String advertisedHost() {

@@ -175,6 +175,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 Tags.of("method", method));
     }
 
+    @Override
     public void countRejection(String method, String reason) {
         rejectionCounter(method, reason).increment();
     }

@@ -30,10 +30,12 @@ import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.remoting.RemotingSocket;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -113,6 +115,7 @@ final class SharedAddressTest {
         ReplicaAddresses own = requireNonNull(internal.get(id));
         return Broker.start(
                 config.withListen(new BrokerConfig.Listen(own.client(), own.peer(), own.admin(), ops))
+                        .withKafka(true)
                         .withRaft(TestClusters.raftConfig(3)),
                 FatalErrorHandler.HALT);
     }
@@ -150,6 +153,16 @@ final class SharedAddressTest {
         return TestClusters.clientBuilder(sharedAddress.toString())
                 .accessKey(user, SECRET)
                 .build();
+    }
+
+    @Test
+    @Order(1)
+    void kafkaClientsAreDisconnectedBecauseTheyCannotReachTheLeader() throws IOException {
+        byte[] apiVersionsRequest = HexFormat.of().parseHex("0000000a0012000000000001ffff");
+        try (Socket socket = new Socket("127.0.0.1", broker(1).clientAddress().port())) {
+            socket.getOutputStream().write(apiVersionsRequest);
+            assertThat(socket.getInputStream().read()).isNegative();
+        }
     }
 
     @Test

@@ -152,6 +152,11 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return blockIfAnonymous(table.identifyCaller(headers), headers.fromRemoteHost());
     }
 
+    /** Returns the identity of a client whose protocol has no authentication. */
+    public AuthenticationResult identifyAnonymous(ClientConnection connection) {
+        return blockIfAnonymous(AuthenticationResult.NONE, connection.isRemoteHost());
+    }
+
     /**
      * Marks the identity of an anonymous client as blocked if {@link OpenTo} requires a user from that
      * client. The mark is stored in the identity because the request may be forwarded to the leader, which cannot see

@@ -10,6 +10,9 @@ public interface ProtocolMetrics {
 
     void registerGauge(String name, String description, DoubleSupplier value);
 
+    /** Counts a rejection whose reason is not a RocketMQ code. Both labels must come from a fixed set. */
+    void countRejection(String method, String reason);
+
     /** Returns a recorder for the latency and errors of requests, which are reported under the given method name. */
     RequestMeter requestMeter(String method);
 

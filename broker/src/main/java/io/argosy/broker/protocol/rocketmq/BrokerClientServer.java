@@ -81,7 +81,8 @@ public final class BrokerClientServer implements AutoCloseable {
      *     UNSUPPORTED
      * @param othersCanElectLeader whether the other replicas are enough to elect a leader
      * @param remoting the dependencies of the remoting protocol; empty if it is disabled
-     * @param protocols the other protocols on the client port
+     * @param protocols the other gRPC protocols on the client port
+     * @param nonGrpcProtocols the protocols on the client port that use neither gRPC nor remoting
      */
     public record Dependencies(
             InetSocketAddress listenAddress,
@@ -91,10 +92,12 @@ public final class BrokerClientServer implements AutoCloseable {
             StartupCatchUpStatus catchUpStatus,
             BooleanSupplier othersCanElectLeader,
             Optional<RemotingHandlerWiring.Dependencies> remoting,
-            List<ClientProtocol> protocols) {
+            List<ClientProtocol> protocols,
+            List<NonGrpcProtocol> nonGrpcProtocols) {
         public Dependencies {
             leaderMethodsByName = Map.copyOf(leaderMethodsByName);
             protocols = List.copyOf(protocols);
+            nonGrpcProtocols = List.copyOf(nonGrpcProtocols);
         }
     }
 
@@ -151,8 +154,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 services.leadership(), transactionCheckDispatcher, this::relayConnection, timers);
         portCloser = new LeaderlessPortCloser(
                 dependencies.listenAddress(),
-                address ->
-                        createServer(address, remoting.map(RemotingHandlerWiring::dispatcher), List.of(messaging, own)),
+                address -> createServer(address, List.of(messaging, own)),
                 services.leadership(),
                 dependencies.catchUpStatus(),
                 dependencies.othersCanElectLeader(),
@@ -175,11 +177,12 @@ public final class BrokerClientServer implements AutoCloseable {
         return new HeaderAuthResult(identity, rejection.isPresent(), rejection);
     }
 
-    private Server createServer(
-            InetSocketAddress address, Optional<NonGrpcProtocol> remoting, List<ServerServiceDefinition> calls) {
+    private Server createServer(InetSocketAddress address, List<ServerServiceDefinition> calls) {
+        List<NonGrpcProtocol> nonGrpc = new ArrayList<>(dependencies.nonGrpcProtocols());
+        remoting.ifPresent(wiring -> nonGrpc.add(0, wiring.dispatcher()));
         StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(services.authorizer());
         NettyServerBuilder builder = ClientListenerFactory.builder(
-                        address, dependencies.tls(), services.limits(), remoting)
+                        address, dependencies.tls(), services.limits(), NonGrpcProtocol.anyOf(nonGrpc))
                 .intercept(new ArrivalTimeInterceptor(services.clock()))
                 .intercept(new GroupUuidInterceptor(this::localGroupUuid))
                 .addServices(calls)

@@ -146,6 +146,7 @@ final class FakeReplica {
                 new CaughtUp(),
                 () -> true,
                 Optional.empty(),
+                List.of(),
                 List.of());
         clientServer = new BrokerClientServer(services, clientPort);
         peerServer = openPeerPort();

@@ -122,12 +122,12 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves memory for data that the client has sent before the server could apply backpressure. Such data may
+     * Reserves memory for data that was received or built before the server could apply backpressure. Such data may
      * exceed the normal memory limits by 25 %.
      *
      * @return false if the data still does not fit, in which case the call must be aborted
      */
-    boolean tryReserveAlreadyReceivedBytes(long bytes) {
+    public boolean tryReserveAlreadyReceivedBytes(long bytes) {
         long tolerated = pool.bytesMax + pool.bytesMax / 4;
         if (pool.usedBytes.get() + bytes > tolerated || bytesReservedByCaller.get() + bytes > tolerated / 2) {
             return false;

@@ -26,7 +26,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether a new client connection uses TLS or plaintext, and gRPC or RocketMQ's remoting protocol, and installs
+ * Detects whether a new client connection uses TLS or plaintext, and gRPC or a {@link NonGrpcProtocol}, and installs
  * the matching Netty handlers. It also rejects the connection if the server or the client's address has too many
  * connections.
  */
@@ -161,7 +161,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             if (nonGrpcProtocol.isEmpty()) {
                 return false;
             }
-            switchToRemoting(
+            switchToNonGrpc(
                     channel,
                     rejectionReason.or(
                             () -> serverTls.isRequired() ? Optional.of(TLS_REQUIRED_TEXT) : Optional.empty()));
@@ -169,10 +169,10 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         }
 
         /**
-         * Switches the connection to the non-gRPC protocol (RocketMQ remoting): removes gRPC's Netty handlers, which
+         * Switches the connection to the non-gRPC protocol: removes gRPC's Netty handlers, which
          * would wait for HTTP/2, and installs that protocol's handler.
          */
-        private ClientConnection switchToRemoting(ChannelHandlerContext channel, Optional<String> reason) {
+        private ClientConnection switchToNonGrpc(ChannelHandlerContext channel, Optional<String> reason) {
             ChannelPipeline pipeline = channel.pipeline();
             while (pipeline.last() != channel.handler()) {
                 pipeline.removeLast();
@@ -184,12 +184,12 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             if (tracked != null) {
                 tracked.nonGrpcHandler = handler;
             }
-            pipeline.addLast(handler);
+            pipeline.addLast(handler, new GrpcServerAdapter(handler));
             var unused = channel.channel().closeFuture().addListener(over -> connection.close());
             return connection;
         }
 
-        /** Selects the protocol from the TLS ClientHello: gRPC clients send ALPN, and remoting clients do not. */
+        /** Selects the protocol from the TLS ClientHello: gRPC clients send ALPN, and the others do not. */
         private final class ClientHelloInspector extends SslClientHelloHandler<Boolean> {
 
             private final ProtocolNegotiator grpcNegotiator;
@@ -208,7 +208,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                 if (Boolean.TRUE.equals(namesProtocols.getNow())) {
                     installNextHandler(channel, grpcNegotiator.newHandler(grpcHandler));
                 } else {
-                    ClientConnection connection = switchToRemoting(channel, Optional.empty());
+                    ClientConnection connection = switchToNonGrpc(channel, Optional.empty());
                     SslHandler tls = serverTls.context().newHandler(channel.alloc());
                     channel.pipeline().addAfter(channel.name(), null, tls);
                     var unused = tls.handshakeFuture().addListener(done -> {

@@ -1,15 +1,36 @@
 package io.argosy.server.listener;
 
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * A protocol that shares the client port with gRPC, such as RocketMQ remoting. Its connections are recognized by their
- * first byte being zero. With TLS, that is the first byte after the handshake.
+ * A protocol that shares the client port with gRPC, such as RocketMQ remoting or Kafka. Its connections start with a
+ * zero byte, or with a TLS handshake without ALPN.
  */
 public interface NonGrpcProtocol {
 
-    /** Handles one connection from its first byte, as the last handler in the Netty pipeline. */
+    /** The number of bytes that tell the protocols apart. No valid request is shorter. */
+    int DETECTION_BYTES = 9;
+
+    /** How long a graceful close waits for the responses to requests in flight to be written. */
+    Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Combines the protocols of one port. The first one also gets the connections that no protocol recognizes. */
+    static Optional<NonGrpcProtocol> anyOf(List<NonGrpcProtocol> protocols) {
+        return protocols.size() <= 1
+                ? protocols.stream().findFirst()
+                : Optional.of((connection, rejection) -> new NonGrpcProtocolSelector(protocols, connection, rejection));
+    }
+
+    /** Returns whether a connection uses this protocol, given at least its first {@link #DETECTION_BYTES} bytes. */
+    default boolean recognizes(ByteBuf start) {
+        return false;
+    }
+
+    /** Handles one connection from its first byte, as the last inbound handler in the Netty pipeline. */
     interface Handler extends ChannelHandler {
 
         /**
@@ -19,6 +40,12 @@ public interface NonGrpcProtocol {
         int lastCallId();
 
         boolean hasCalls();
+
+        /**
+         * Closes the connection once its requests in flight are answered, or after {@link #DRAIN_TIMEOUT}. Called on the
+         * connection's thread when the port closes or the server needs room for another connection.
+         */
+        void closeGracefully();
     }
 
     /**

@@ -12,10 +12,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandler;
-import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
-import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -31,23 +28,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The Netty handler of one remoting connection: it decodes request frames and writes response frames.
- *
- * <p>The port belongs to a gRPC server, which still regards this connection as a silent gRPC connection. That has two
- * effects. After two minutes, the gRPC server writes HTTP/2 closing frames, which this handler drops. At shutdown, the
- * gRPC server closes the connection, which this handler delays until all responses are written.
- */
-public final class RemotingConnection extends ByteToMessageDecoder
-        implements ChannelOutboundHandler, NonGrpcProtocol.Handler {
+/** The Netty handler of one remoting connection: it decodes request frames and writes response frames. */
+public final class RemotingConnection extends ByteToMessageDecoder implements NonGrpcProtocol.Handler {
 
     private static final Logger log = LoggerFactory.getLogger(RemotingConnection.class);
 
     /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
-
-    /** How long a graceful close waits for the responses to requests in flight to be written. */
-    private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
      * The time after which a slow client is disconnected. It applies to a client that does not read its responses, and
@@ -109,8 +96,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** The reader that is skipping an oversized frame header, or empty if no such header is arriving. */
     private Optional<OversizedHeaderReader> oversizedHeaderReader = Optional.empty();
 
-    /** Present once a graceful close has begun. Volatile because other threads read it too. */
-    private volatile Optional<ChannelPromise> closePromise = Optional.empty();
+    /** Whether a graceful close has begun. Volatile because other threads read it too. */
+    private volatile boolean closing;
 
     RemotingConnection(
             RemotingDispatcher dispatcher, ClientConnection connection, Optional<String> connectionRejectionReason) {
@@ -454,8 +441,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private void onFinished(RemotingRequest request) {
         request.onResponseWritten();
         retainedBytes.addAndGet(-request.retainedBytes);
-        if (inFlightRequests.decrementAndGet() == 0) {
-            closePromise.ifPresent(this::finishClose);
+        if (inFlightRequests.decrementAndGet() == 0 && closing) {
+            finishClose();
         }
     }
 
@@ -552,7 +539,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     /** Returns whether a graceful close has begun. The connection closes once all its requests are answered. */
     public boolean isClosing() {
-        return closePromise.isPresent();
+        return closing;
     }
 
     /**
@@ -592,28 +579,24 @@ public final class RemotingConnection extends ByteToMessageDecoder
         closeImmediately();
     }
 
-    /**
-     * Closes the connection once its requests in flight are answered, or after a timeout. Called when the server is
-     * stopping or needs room for another connection.
-     */
     @Override
-    public void close(ChannelHandlerContext channel, ChannelPromise promise) {
-        closePromise = Optional.of(promise);
+    public void closeGracefully() {
+        closing = true;
         Set.copyOf(closeActions).forEach(Runnable::run);
         if (inFlightRequests.get() == 0) {
-            finishClose(promise);
+            finishClose();
         } else {
-            schedule(DRAIN_TIMEOUT_NANOS, () -> finishClose(promise));
+            schedule(NonGrpcProtocol.DRAIN_TIMEOUT.toNanos(), this::finishClose);
         }
     }
 
-    private void finishClose(ChannelPromise promise) {
+    private void finishClose() {
         flushPending();
-        if (!promise.isDone()) {
+        if (context().channel().isOpen()) {
             if (inFlightRequests.get() == 0) {
                 setLinger(-1); // Close without a TCP reset, which could discard the last responses.
             }
-            var unused = context().close(promise);
+            var unused = context().close();
         }
     }
 
@@ -625,47 +608,5 @@ public final class RemotingConnection extends ByteToMessageDecoder
     @Override
     public boolean hasCalls() {
         return inFlightRequests.get() > 0 || state.hasRegisteredProducerOrConsumer();
-    }
-
-    /**
-     * Discards the HTTP/2 frames that the gRPC server on the same port writes to this connection, because a remoting
-     * client would not understand them.
-     */
-    @Override
-    public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
-        ReferenceCountUtil.release(message);
-        var unused = promise.setSuccess();
-    }
-
-    // ---- Netty operations that are passed down the pipeline ----
-
-    @Override
-    public void bind(ChannelHandlerContext channel, SocketAddress address, ChannelPromise promise) {
-        var unused = channel.bind(address, promise);
-    }
-
-    @Override
-    public void connect(ChannelHandlerContext channel, SocketAddress to, SocketAddress from, ChannelPromise promise) {
-        var unused = channel.connect(to, from, promise);
-    }
-
-    @Override
-    public void disconnect(ChannelHandlerContext channel, ChannelPromise promise) {
-        close(channel, promise);
-    }
-
-    @Override
-    public void deregister(ChannelHandlerContext channel, ChannelPromise promise) {
-        var unused = channel.deregister(promise);
-    }
-
-    @Override
-    public void read(ChannelHandlerContext channel) {
-        channel.read();
-    }
-
-    @Override
-    public void flush(ChannelHandlerContext channel) {
-        channel.flush();
     }
 }

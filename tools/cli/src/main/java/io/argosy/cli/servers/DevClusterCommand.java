@@ -379,6 +379,8 @@ public final class DevClusterCommand implements Runnable {
             out.println(export);
         });
         out.println("Or open the web console: " + console.address(cluster.advertisedHost()));
+        cluster.kafkaBootstrapServers()
+                .ifPresent(servers -> out.println("Kafka clients connect with bootstrap.servers=" + servers));
         out.println("Ctrl-C stops it.");
         out.flush();
     }

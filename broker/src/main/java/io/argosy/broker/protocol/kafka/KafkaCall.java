@@ -1,0 +1,326 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.protocol.kafka.KafkaRequestReporter.CloseCause;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AuthenticationResult;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A request in flight, with the response type {@code R}. Thread-safe. It ends once; further attempts are ignored. */
+final class KafkaCall<R> {
+    /** The default request timeout of Kafka clients. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final int NAME_CHARS_MAX = 128;
+
+    enum State {
+        RUNNING,
+        ENDED,
+        /** The client expects a response that it will not get, so it must get no later one either. */
+        FAILED,
+        CANCELLED
+    }
+
+    final KafkaApi<?, R> api;
+    final KafkaConnection owner;
+    private final KafkaProtocol protocol;
+    private final int version;
+    private final int correlationId;
+    private final String clientId;
+    private final CallContext context;
+    private final long startNanos;
+    private final Runnable releaseRequest;
+    private final AtomicBoolean ending = new AtomicBoolean();
+
+    /** The connection and the worker tasks. The last one releases the request's memory. */
+    private final AtomicInteger requestHolders = new AtomicInteger(1);
+
+    private volatile boolean nextMayStart;
+
+    // The following fields are written under the lock.
+    private final Object lock = new Object();
+    private volatile State state = State.RUNNING;
+    private final List<Runnable> cancelActions = new ArrayList<>();
+    private final List<Runnable> drainActions = new ArrayList<>();
+    private boolean draining;
+    private @Nullable ByteBuf responseFrame;
+    private long responseBytes;
+
+    KafkaCall(KafkaConnection owner, KafkaApi<?, R> api, RequestDecoder.Decoded<?> request, Runnable releaseRequest) {
+        this.owner = owner;
+        this.protocol = owner.protocol;
+        this.api = api;
+        this.version = request.version();
+        this.correlationId = request.correlationId();
+        this.clientId = request.clientId();
+        this.releaseRequest = releaseRequest;
+        this.startNanos = protocol.timers.nanoTime();
+        String address = owner.client.address();
+        this.context = new CallContext(
+                KafkaRequestReporter.printable(clientId, NAME_CHARS_MAX) + "@" + address,
+                AuthenticationResult.NONE,
+                address,
+                "",
+                owner.softwareVersion,
+                "",
+                owner.softwareName,
+                startNanos + TIMEOUT_NANOS,
+                0);
+    }
+
+    int version() {
+        return version;
+    }
+
+    /** Returns the caller. Its client ID ends with the address, because Kafka clients often share a {@code client.id}. */
+    CallContext context() {
+        return context;
+    }
+
+    /** Returns the unchanged {@code client.id}; empty if the client sent none. */
+    String clientId() {
+        return clientId;
+    }
+
+    /** Returns the client library, such as {@code librdkafka}; empty if the client has not named it. */
+    String clientSoftware() {
+        return context.userAgent();
+    }
+
+    /** Must be called on the network thread. */
+    void setClientSoftware(String name, String softwareVersion) {
+        owner.softwareName = KafkaRequestReporter.printable(name, NAME_CHARS_MAX);
+        owner.softwareVersion = KafkaRequestReporter.printable(softwareVersion, NAME_CHARS_MAX);
+    }
+
+    ClientConnection connection() {
+        return owner.client;
+    }
+
+    /** Returns the connection's only instance of the type. */
+    <S> S connectionState(Class<S> type, Supplier<S> factory) {
+        return type.cast(owner.handlerStates.computeIfAbsent(type, absent -> factory.get()));
+    }
+
+    /** Runs a task on a worker thread. It runs even if the client disconnects, as producers with {@code acks=0} do. */
+    void execute(Runnable task) {
+        boolean held = requestHolders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+        protocol.workers.execute(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                fail(e);
+            } finally {
+                if (held) {
+                    releaseRequest();
+                }
+            }
+        });
+    }
+
+    /** Lets the connection's next request start before this one ends, if it has the same API. */
+    void startNext() {
+        nextMayStart = true;
+        owner.wake();
+    }
+
+    ByteBufAllocator allocator() {
+        return owner.context().alloc();
+    }
+
+    ByteBudget responseBudget() {
+        return owner.responseBudget;
+    }
+
+    /** Reserves further memory for the response, until it is written or the connection closes. */
+    boolean tryReserveResponse(long bytes) {
+        synchronized (lock) {
+            boolean reserved = state == State.RUNNING && responseBudget().tryReserve(bytes);
+            responseBytes += reserved ? bytes : 0;
+            return reserved;
+        }
+    }
+
+    /** Logs and counts an error that the response will have, and returns it. */
+    KafkaError rejected(KafkaError error, String reason) {
+        protocol.reporter.rejected(api, error, context.clientId(), reason);
+        return error;
+    }
+
+    /** Encodes the response before it returns. It retains record buffers, so the caller still releases its reference. */
+    void respond(R response) {
+        if (!ending.compareAndSet(false, true) || isCancelled()) {
+            return;
+        }
+        try {
+            ByteBuf frame = ResponseEncoder.encode(api, version, correlationId, response, allocator());
+            if (!tryEndWith(frame)) {
+                frame.release();
+                close(CloseCause.MEMORY_FULL, "the memory for responses is full");
+            }
+        } catch (InvalidFrameException e) {
+            close(CloseCause.INVALID_FRAME, e.reason);
+        } catch (RuntimeException e) {
+            fail(e); // The calling thread may be the applier, which an exception would stop.
+        }
+    }
+
+    private boolean tryEndWith(ByteBuf frame) {
+        synchronized (lock) {
+            long missing = Math.max(0, frame.readableBytes() - responseBytes);
+            if (state != State.RUNNING) {
+                return false;
+            } else if (missing <= ByteBudget.SMALL_RESERVATION_BYTES_MAX) {
+                responseBudget().forceReserve(missing);
+            } else if (!responseBudget().tryReserveAlreadyReceivedBytes(missing)) {
+                return false;
+            }
+            responseBytes += missing;
+            responseFrame = frame;
+            return end(State.ENDED);
+        }
+    }
+
+    void endWithoutResponse() {
+        if (ending.compareAndSet(false, true)) {
+            end(State.ENDED);
+        }
+    }
+
+    /** Ends the call by closing the connection, after the responses to earlier requests. No further request starts. */
+    void closeConnection(String reason) {
+        close(CloseCause.REQUEST_FAILED, reason);
+    }
+
+    private void close(CloseCause cause, String reason) {
+        if (state == State.RUNNING) {
+            protocol.reporter.closed(cause, context.address(), api + ": " + reason);
+            end(State.FAILED);
+        }
+    }
+
+    /** Ends the call like {@link #closeConnection}, after an unexpected exception. */
+    void fail(Throwable cause) {
+        protocol.reporter.failed(context.address(), cause);
+        end(State.FAILED);
+    }
+
+    private boolean end(State outcome) {
+        synchronized (lock) {
+            if (state != State.RUNNING) {
+                return false;
+            }
+            if (outcome == State.FAILED) {
+                owner.stopRequests();
+            }
+            state = outcome;
+            cancelActions.clear();
+            drainActions.clear();
+        }
+        owner.wake();
+        return true;
+    }
+
+    /** Returns whether the connection closed before the call ended. */
+    boolean isCancelled() {
+        return state == State.CANCELLED;
+    }
+
+    /** Runs the action when the call is cancelled, or immediately if it already is. */
+    void onCancel(Runnable action) {
+        synchronized (lock) {
+            if (!isCancelled()) {
+                cancelActions.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+
+    /** Runs the action once the connection begins to close, so that a request that only waits can respond early. */
+    void onDrain(Runnable action) {
+        synchronized (lock) {
+            if (!draining) {
+                drainActions.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+
+    // Only the connection calls the following methods.
+
+    State state() {
+        return state;
+    }
+
+    boolean mayOverlapWith(KafkaApi<?, ?> next) {
+        return next.key == api.key && (nextMayStart || state == State.ENDED);
+    }
+
+    void drain() {
+        synchronized (lock) {
+            draining = true;
+        }
+        runOnce(drainActions);
+    }
+
+    /** Hands over the response of an ended call, if it has one. {@link #releaseResponse} must follow. */
+    @Nullable
+    ByteBuf takeResponse() {
+        protocol.reporter.ended(api, startNanos);
+        releaseRequest();
+        return responseFrame;
+    }
+
+    /** Releases everything of a call whose response will not be written. */
+    void discard() {
+        synchronized (lock) {
+            if (state == State.RUNNING) {
+                state = State.CANCELLED;
+            }
+        }
+        if (responseFrame != null) {
+            responseFrame.release();
+        }
+        releaseRequest();
+        releaseResponse();
+        if (isCancelled()) {
+            runOnce(cancelActions);
+        }
+    }
+
+    void releaseResponse() {
+        responseBudget().release(responseBytes);
+    }
+
+    private void releaseRequest() {
+        if (requestHolders.decrementAndGet() == 0) {
+            releaseRequest.run();
+        }
+    }
+
+    private void runOnce(List<Runnable> actions) {
+        List<Runnable> due;
+        synchronized (lock) {
+            due = List.copyOf(actions);
+            actions.clear();
+        }
+        for (Runnable action : due) {
+            try {
+                action.run();
+            } catch (RuntimeException e) {
+                fail(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,385 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.util.Objects.requireNonNull;
+
+import io.argosy.broker.protocol.kafka.KafkaRequestReporter.CloseCause;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.NonGrpcProtocol;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The Netty handler of one Kafka connection. Every event leads to {@link #advance} on the connection's thread, which is
+ * the only place that starts requests and writes responses. A request that cannot start yet stays in the socket.
+ */
+final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonGrpcProtocol.Handler {
+    private static final Logger log = LoggerFactory.getLogger(KafkaConnection.class);
+
+    static final int FRAME_BYTES_MAX = 16 << 20;
+    static final int OPEN_REQUESTS_MAX = 64;
+
+    /** The API key, the version, the correlation ID and the length of the client ID. */
+    private static final int FRAME_BYTES_MIN = 10;
+
+    /** The size, the API key and the version. */
+    private static final int PREFIX_BYTES = 8;
+
+    /** The time for sending one request, including its wait for memory, and for reading one response. */
+    private static final long FRAME_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** As in Kafka. The Java client closes its idle connections a minute earlier. */
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /** The outcome of an attempt to start the next request. */
+    private enum Step {
+        STARTED,
+        NEEDS_INPUT,
+        BLOCKED
+    }
+
+    final KafkaProtocol protocol;
+    final ClientConnection client;
+    final ByteBudget responseBudget;
+    final Map<Class<?>, Object> handlerStates = new ConcurrentHashMap<>();
+    private final ByteBudget requestBudget;
+    private final Optional<String> portRejection;
+    private final AtomicBoolean wakeScheduled = new AtomicBoolean();
+    private final AtomicInteger requestCount = new AtomicInteger();
+    private volatile @Nullable ChannelHandlerContext context;
+    private volatile boolean busy;
+    private volatile boolean closing;
+
+    // These fields are used on the connection's thread.
+    String softwareName = "";
+    String softwareVersion = "";
+    private final Deque<KafkaCall<?>> calls = new ArrayDeque<>();
+    private ByteBuf input = Unpooled.EMPTY_BUFFER;
+    private @Nullable IncomingFrame incoming;
+    private boolean inputEnded;
+    private boolean drainStarted;
+    private boolean closed;
+    private int unwrittenResponses;
+
+    /** When the connection opened, finished a request, or began to write after a pause. */
+    private long progressNanos;
+
+    KafkaConnection(KafkaProtocol protocol, ClientConnection client, Optional<String> portRejection) {
+        this.protocol = protocol;
+        this.client = client;
+        this.portRejection = portRejection;
+        this.requestBudget = client.perCallerBudgetOf(client.limits().requestBudget(), "");
+        this.responseBudget = client.perCallerBudgetOf(client.limits().responseBudget(), "");
+        this.progressNanos = protocol.timers.nanoTime();
+    }
+
+    ChannelHandlerContext context() {
+        return requireNonNull(context, "the connection has not begun");
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        context = added;
+        // A producer with acks=0 closes its socket right after its last request, which must still run.
+        added.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        protocol.add(this);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext channel, Object message) {
+        if (closing) {
+            ReferenceCountUtil.release(message);
+            return;
+        }
+        input = ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(channel.alloc(), input, (ByteBuf) message);
+        advance();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext channel) {
+        wake();
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext channel, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            inputEnded = true;
+            wake();
+        }
+    }
+
+    /** Schedules {@link #advance}, from any thread. */
+    void wake() {
+        if (wakeScheduled.compareAndSet(false, true)) {
+            context().executor().execute(() -> {
+                wakeScheduled.set(false);
+                advance();
+            });
+        }
+    }
+
+    /** Starts no further request, and closes the connection after the open ones. Any thread may call this. */
+    void stopRequests() {
+        closing = true;
+    }
+
+    private void advance() {
+        try {
+            if (closed || !isAdmitted()) {
+                closeNow();
+                return;
+            }
+            Step step;
+            int started = 0;
+            do {
+                writeResponses();
+                step = startNextRequest();
+            } while (step == Step.STARTED && ++started < OPEN_REQUESTS_MAX);
+            if (step == Step.STARTED) {
+                wake(); // The other connections of this thread go first.
+            } else if (step == Step.NEEDS_INPUT && inputEnded) {
+                closing = true;
+            }
+            context().flush();
+            busy = !calls.isEmpty() || unwrittenResponses > 0 || incoming != null;
+            checkTimeouts();
+            continueReading(step);
+            if (closing || inputEnded) {
+                calls.forEach(KafkaCall::drain);
+            }
+            if (closing) {
+                closeWhenDrained();
+            }
+        } catch (RuntimeException | OutOfMemoryError e) {
+            protocol.reporter.failed(client.address(), e);
+            closeNow();
+        }
+    }
+
+    private boolean isAdmitted() {
+        Optional<String> rejection = portRejection.isPresent() ? portRejection : protocol.rejection(client);
+        if (rejection.isPresent()) {
+            reject(CloseCause.NOT_ADMITTED, rejection.get());
+        }
+        return rejection.isEmpty();
+    }
+
+    /** A blocked connection reads until it has the start of a request, so that it notices a disconnect. */
+    private void continueReading(Step step) {
+        if (closing || !input.isReadable()) {
+            releaseInput();
+        } else if (input.refCnt() == 1) {
+            input.discardSomeReadBytes();
+        }
+        context().channel().config().setAutoRead(!inputEnded && (step == Step.NEEDS_INPUT || !input.isReadable()));
+    }
+
+    private Step startNextRequest() {
+        if (closing) {
+            return Step.BLOCKED;
+        }
+        if (incoming == null) {
+            if (input.readableBytes() < PREFIX_BYTES) {
+                return Step.NEEDS_INPUT;
+            }
+            incoming = beginFrame();
+        }
+        IncomingFrame frame = incoming;
+        if (frame == null) {
+            return Step.BLOCKED;
+        }
+        if (!frame.reserve(input, this::wake)) {
+            reject(CloseCause.MEMORY_FULL, "too many requests wait for memory");
+            return Step.BLOCKED;
+        }
+        byte[] bytes = frame.read(input);
+        if (bytes == null) {
+            return frame.awaitsMemory() ? Step.BLOCKED : Step.NEEDS_INPUT;
+        }
+        try {
+            start(frame.entry, frame, bytes);
+        } catch (InvalidFrameException e) {
+            reject(CloseCause.INVALID_FRAME, frame.entry.api() + ": " + e.reason);
+        }
+        return Step.STARTED;
+    }
+
+    /** Checks the prefix of the next frame. Returns null if the frame is rejected, or must wait for earlier requests. */
+    private @Nullable IncomingFrame beginFrame() {
+        int size = input.getInt(input.readerIndex());
+        int key = input.getShort(input.readerIndex() + Integer.BYTES);
+        int version = input.getShort(input.readerIndex() + Integer.BYTES + Short.BYTES);
+        KafkaHandlerTable.Entry<?, ?> entry = protocol.handlers.find(key, version);
+        if (size < FRAME_BYTES_MIN || size > FRAME_BYTES_MAX) {
+            reject(
+                    CloseCause.INVALID_FRAME,
+                    "a request has " + size + " bytes, but must have from " + FRAME_BYTES_MIN + " to "
+                            + FRAME_BYTES_MAX);
+        } else if (entry == null) {
+            reject(CloseCause.UNSUPPORTED_API, "version " + version + " of API key " + key + " is not supported");
+        } else if (context().channel().isWritable()
+                && calls.size() < OPEN_REQUESTS_MAX
+                && (calls.isEmpty() || calls.getLast().mayOverlapWith(entry.api()))) {
+            input.skipBytes(Integer.BYTES);
+            return new IncomingFrame(entry, size, requestBudget, protocol.timers.nanoTime());
+        }
+        return null;
+    }
+
+    private <Q, R> void start(KafkaHandlerTable.Entry<Q, R> entry, IncomingFrame frame, byte[] bytes) {
+        RequestDecoder.Decoded<Q> request = RequestDecoder.decode(entry.api(), bytes);
+        // A request without records can wait for minutes, so it must not hold the memory that sends need.
+        boolean keepsFrame = request.viewsFrame();
+        ByteBudget budget = keepsFrame ? requestBudget : client.limits().anonymousSessionMemoryBudget();
+        int extraBytes = Math.max(0, request.heapBytes() - IncomingFrame.OVERHEAD_BYTES);
+        if (extraBytes > 0
+                && !(keepsFrame ? budget.tryReserveAlreadyReceivedBytes(extraBytes) : budget.tryReserve(extraBytes))) {
+            reject(CloseCause.MEMORY_FULL, entry.api() + ": the memory for decoded requests is full");
+            return;
+        }
+        incoming = null;
+        if (!keepsFrame) {
+            frame.release();
+        }
+        int heldBytes = extraBytes + (keepsFrame ? frame.reservationBytes() : 0);
+        KafkaCall<R> call = new KafkaCall<>(this, entry.api(), request, () -> budget.release(heldBytes));
+        calls.add(call);
+        requestCount.incrementAndGet();
+        try {
+            entry.handler().handle(request.body(), call);
+        } catch (RuntimeException e) {
+            call.fail(e);
+        }
+    }
+
+    private void writeResponses() {
+        while (!calls.isEmpty() && calls.getFirst().state() == KafkaCall.State.ENDED && isAdmitted()) {
+            KafkaCall<?> call = calls.removeFirst();
+            if (unwrittenResponses == 0) {
+                progressNanos = protocol.timers.nanoTime();
+            }
+            ByteBuf frame = call.takeResponse();
+            if (frame == null) {
+                call.releaseResponse();
+                continue;
+            }
+            unwrittenResponses++;
+            var unused = context().write(frame).addListener(write -> {
+                unwrittenResponses--;
+                progressNanos = protocol.timers.nanoTime();
+                call.releaseResponse();
+                if (!write.isSuccess()) {
+                    closeNow();
+                } else if (closing) {
+                    wake();
+                }
+            });
+        }
+    }
+
+    private void checkTimeouts() {
+        long now = protocol.timers.nanoTime();
+        if (incoming != null && now - incoming.startNanos >= FRAME_TIMEOUT_NANOS) {
+            reject(
+                    incoming.awaitsMemory() ? CloseCause.MEMORY_FULL : CloseCause.SLOW_CLIENT,
+                    "a request could not be read within 30 s");
+        } else if (unwrittenResponses > 0 && now - progressNanos >= FRAME_TIMEOUT_NANOS) {
+            reject(CloseCause.SLOW_CLIENT, "the client did not read a response within 30 s");
+            closeNow();
+        } else if (!busy && now - progressNanos >= IDLE_TIMEOUT_NANOS) {
+            closing = true;
+        }
+    }
+
+    private void reject(CloseCause cause, String reason) {
+        if (!closing) {
+            protocol.reporter.closed(cause, client.address(), reason);
+            closing = true;
+        }
+    }
+
+    @Override
+    public void closeGracefully() {
+        closing = true;
+        wake();
+    }
+
+    private void closeWhenDrained() {
+        releaseIncoming();
+        if (unwrittenResponses == 0 && (calls.isEmpty() || calls.getFirst().state() == KafkaCall.State.FAILED)) {
+            closeNow();
+        } else if (!drainStarted) {
+            drainStarted = true;
+            // The broker's timers stop at shutdown, but the connection's thread does not.
+            var timer = context()
+                    .executor()
+                    .schedule(this::closeNow, protocol.drainTimeout.toNanos(), TimeUnit.NANOSECONDS);
+            client.onClosed(() -> timer.cancel(false));
+        }
+    }
+
+    private void closeNow() {
+        closing = true;
+        if (!closed) {
+            closed = true;
+            var unused = context().close();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
+        log.debug("a Kafka connection broke address={}", client.address(), cause);
+        closeNow();
+    }
+
+    /** Netty removes the handlers of a closed channel in a separate task, so this never interrupts {@link #advance}. */
+    @Override
+    public void handlerRemoved(ChannelHandlerContext channel) {
+        closing = true;
+        closed = true;
+        protocol.remove(this);
+        releaseInput();
+        releaseIncoming();
+        calls.forEach(KafkaCall::discard);
+        calls.clear();
+    }
+
+    private void releaseInput() {
+        input.release();
+        input = Unpooled.EMPTY_BUFFER;
+    }
+
+    private void releaseIncoming() {
+        if (incoming != null) {
+            incoming.release();
+            incoming = null;
+        }
+    }
+
+    @Override
+    public int lastCallId() {
+        return requestCount.get();
+    }
+
+    @Override
+    public boolean hasCalls() {
+        return busy;
+    }
+}

@@ -1,0 +1,58 @@
+package io.argosy.broker.protocol.kafka;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The APIs that the broker serves. The table itself responds to ApiVersions, so it advertises exactly these. */
+final class KafkaHandlerTable {
+    private static final Pattern SOFTWARE_NAME = Pattern.compile("\\p{Alnum}([\\p{Alnum}.-]*\\p{Alnum})?");
+
+    record Entry<Q, R>(KafkaApi<Q, R> api, KafkaHandler<Q, R> handler) {}
+
+    private final Map<Integer, Entry<?, ?>> entries = new TreeMap<>();
+
+    KafkaHandlerTable() {
+        add(ApiVersions.API, this::listVersions);
+    }
+
+    /** Registers a handler, before the client port opens. */
+    <Q, R> void add(KafkaApi<Q, R> api, KafkaHandler<Q, R> handler) {
+        entries.put(api.key, new Entry<>(api, handler));
+    }
+
+    /** Returns null if the version is not advertised. ApiVersions accepts any version, so that clients can negotiate. */
+    @Nullable
+    Entry<?, ?> find(int key, int version) {
+        Entry<?, ?> entry = entries.get(key);
+        return entry != null && (entry.api().supports(version) || key == ApiVersions.API.key) ? entry : null;
+    }
+
+    private void listVersions(ApiVersions.Request request, KafkaCall<ApiVersions.Response> call) {
+        if (!ApiVersions.API.supports(call.version())) {
+            call.respond(
+                    new ApiVersions.Response(KafkaError.UNSUPPORTED_VERSION, List.of(rangeOf(ApiVersions.API)), 0));
+        } else if (call.version() >= 3
+                && !(SOFTWARE_NAME.matcher(request.clientSoftwareName()).matches()
+                        && SOFTWARE_NAME
+                                .matcher(request.clientSoftwareVersion())
+                                .matches())) {
+            KafkaError error = call.rejected(
+                    KafkaError.INVALID_REQUEST,
+                    "the name and version of the client software must be letters and digits, with dots or hyphens between them");
+            call.respond(new ApiVersions.Response(error, List.of(), 0));
+        } else {
+            call.setClientSoftware(request.clientSoftwareName(), request.clientSoftwareVersion());
+            call.respond(new ApiVersions.Response(
+                    KafkaError.NONE,
+                    entries.values().stream().map(entry -> rangeOf(entry.api())).toList(),
+                    0));
+        }
+    }
+
+    private static ApiVersions.VersionRange rangeOf(KafkaApi<?, ?> api) {
+        return new ApiVersions.VersionRange((short) api.key, (short) api.versionMin, (short) api.versionMax);
+    }
+}

@@ -1,0 +1,35 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.server.listener.NonGrpcProtocol;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+
+/** Assembles the Kafka protocol. */
+public final class KafkaHandlerWiring {
+    private KafkaHandlerWiring() {}
+
+    /** Called before the Raft node starts. Components added to the lifecycle stop after the client port has closed. */
+    public static NonGrpcProtocol start(BrokerServices services, ComponentLifecycle lifecycle) {
+        // The request memory bounds the queue, because every task holds the memory of its request.
+        ThreadPoolExecutor workers =
+                DaemonThreads.pool("kafka-worker-" + services.self(), 2, 60, new LinkedBlockingQueue<>());
+        workers.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+        lifecycle.onStop("Kafka workers", workers::shutdown);
+        return new KafkaProtocol(
+                handlers(services, lifecycle),
+                () -> KafkaAdmission.clusterRejection(services.features(), services.routes()),
+                client -> KafkaAdmission.clientRejection(services.authorizer(), client),
+                workers,
+                services.timers(),
+                NonGrpcProtocol.DRAIN_TIMEOUT,
+                services.metrics());
+    }
+
+    private static KafkaHandlerTable handlers(BrokerServices services, ComponentLifecycle lifecycle) {
+        KafkaHandlerTable handlers = new KafkaHandlerTable();
+        return handlers;
+    }
+}

@@ -1,0 +1,33 @@
+package io.argosy.broker.protocol.kafka;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The messages that commit the offsets of a consumer group. */
+final class OffsetCommit {
+    static final KafkaApi<Request, Response> API = new KafkaApi<>(8, 2, 8, 8, Request.class, Response.class);
+
+    private OffsetCommit() {}
+
+    record Request(
+            String groupId,
+            int generationIdOrMemberEpoch,
+            String memberId,
+            @Wire(since = 7, nullSince = 0) @Nullable String groupInstanceId,
+            @Wire(until = 4, absent = -1) long retentionTimeMs,
+            List<RequestTopic> topics) {}
+
+    record RequestTopic(String name, List<RequestPartition> partitions) {}
+
+    record RequestPartition(
+            int partitionIndex,
+            long committedOffset,
+            @Wire(since = 6, absent = -1) int committedLeaderEpoch,
+            @Wire(nullSince = 0) @Nullable String committedMetadata) {}
+
+    record Response(@Wire(since = 3) int throttleTimeMs, List<ResponseTopic> topics) {}
+
+    record ResponseTopic(String name, List<ResponsePartition> partitions) {}
+
+    record ResponsePartition(int partitionIndex, KafkaError errorCode) {}
+}
