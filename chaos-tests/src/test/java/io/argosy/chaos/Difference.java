@@ -2,6 +2,7 @@ package io.argosy.chaos;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -11,7 +12,7 @@ import java.util.stream.Stream;
  * One entry of {@code differences.txt}, which describes its own format.
  *
  * @param knownBug whether the difference is a known fault; otherwise it is intended
- * @param englishTableCells the cells of its table row: situation, RocketMQ's behavior, Argosy's behavior
+ * @param englishTableCells the cells of its table row: situation, the other broker's behavior, Argosy's behavior
  * @param chineseTableCells the same cells in Chinese
  * @param argosyObservationLines Argosy's observations; one that starts with a client version applies only to that version
  */
@@ -21,11 +22,17 @@ record Difference(
         List<String> chineseTableCells,
         List<String> argosyObservationLines) {
 
+    /** The differences from RocketMQ. */
     static List<Difference> all() throws IOException {
-        String text = Files.readAllLines(Observations.DIRECTORY.resolve("differences.txt")).stream()
+        return read(Observations.DIRECTORY);
+    }
+
+    static List<Difference> read(Path directory) throws IOException {
+        String text = Files.readAllLines(directory.resolve("differences.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .collect(Collectors.joining("\n"));
         return Stream.of(text.strip().split("\n\n+"))
+                .filter(entry -> !entry.isEmpty())
                 .map(entry -> parse(entry.lines().toList()))
                 .toList();
     }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The observations of one client version in the side-by-side suite: a value for each key {@code scenario/label}. */
+/** The observations of one run of a side-by-side suite: a value for each key {@code scenario/label}. */
 record Observations(Map<String, String> values) {
 
     static final List<String> CLIENT_VERSIONS = List.of("4.9.8", "5.3.3");
@@ -97,6 +98,15 @@ record Observations(Map<String, String> values) {
             }
         }
         return deviations;
+    }
+
+    /** Replaces the selected scenarios in a record with these observations, and keeps the others. */
+    void rewrite(Path file, Predicate<String> selected, String origin) throws IOException {
+        List<String> lines = new ArrayList<>(
+                read(file).filterScenarios(selected.negate()).overriddenBy(this).lines());
+        lines.sort(Comparator.comparing(Observations::scenarioOf));
+        lines.add(0, "# " + origin + ". Do not edit.");
+        Files.write(file, lines);
     }
 
     List<String> lines() {

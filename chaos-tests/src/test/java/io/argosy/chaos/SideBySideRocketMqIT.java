@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -50,7 +48,11 @@ class SideBySideRocketMqIT {
         for (Map.Entry<String, Observations> run : observed.entrySet()) {
             String version = run.getKey();
             if ("write".equals(System.getProperty("argosy.golden"))) {
-                rewriteRecordedObservations(brokerVersion, version, run.getValue());
+                run.getValue()
+                        .rewrite(
+                                Observations.recordedObservationsFile(version),
+                                name -> name.matches(SuiteProgram.SCENARIO_REGEX),
+                                "Written by SideBySideRocketMqIT from a run against Apache RocketMQ " + brokerVersion);
             }
             Observations recorded = Observations.readRecorded(version)
                     .filterScenarios(name -> name.matches(SuiteProgram.SCENARIO_REGEX));
@@ -62,21 +64,6 @@ class SideBySideRocketMqIT {
         assertThat(deviations)
                 .withFailMessage("RocketMQ differs from its record:%n%s", String.join("\n", deviations))
                 .isEmpty();
-    }
-
-    /** Keeps the observations of the scenarios that were not selected. */
-    private static void rewriteRecordedObservations(String brokerVersion, String version, Observations observed)
-            throws IOException {
-        List<String> lines = new ArrayList<>(Observations.readRecorded(version)
-                .filterScenarios(name -> !name.matches(SuiteProgram.SCENARIO_REGEX))
-                .overriddenBy(observed)
-                .lines());
-        lines.sort(Comparator.comparing(Observations::scenarioOf));
-        lines.add(
-                0,
-                "# Written by SideBySideRocketMqIT from a run against Apache RocketMQ " + brokerVersion
-                        + ". Do not edit.");
-        Files.write(Observations.recordedObservationsFile(version), lines);
     }
 
     private static boolean hasNetworkNamespaces() throws IOException, InterruptedException {

@@ -1,0 +1,138 @@
+package io.argosy.chaos.frames;
+
+import io.argosy.chaos.frames.Scenario.Topic;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/** Builds valid requests, by default for partition 0. */
+final class Requests {
+
+    static final long LATEST = -1;
+    static final long EARLIEST = -2;
+    static final long HIGHEST_TIMESTAMP = -3;
+    static final int UNKNOWN_PARTITION = 9;
+
+    /** A timeout that is longer than any scenario waits. */
+    static final int NEVER_MILLIS = 600_000;
+
+    private Requests() {}
+
+    /** The highest version that the scenarios use. */
+    static int highestVersion(ApiKeys api) {
+        return switch (api) {
+            case DESCRIBE_CLUSTER -> 1;
+            case API_VERSIONS, INIT_PRODUCER_ID, FIND_COORDINATOR, HEARTBEAT -> 4;
+            case SYNC_GROUP, LEAVE_GROUP -> 5;
+            case LIST_OFFSETS, OFFSET_FETCH -> 7;
+            case OFFSET_COMMIT -> 8;
+            case JOIN_GROUP -> 9;
+            case PRODUCE -> 11;
+            case METADATA -> 12;
+            case FETCH -> 17;
+            default -> api.oldestVersion();
+        };
+    }
+
+    static ApiVersionsRequestData apiVersions() {
+        return new ApiVersionsRequestData().setClientSoftwareName("frames").setClientSoftwareVersion("1");
+    }
+
+    static MetadataRequestData metadata(String... topics) {
+        return new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(Stream.of(topics)
+                        .map(name -> new MetadataRequestTopic().setName(name))
+                        .toList());
+    }
+
+    static FindCoordinatorRequestData findCoordinator(String... keys) {
+        return new FindCoordinatorRequestData().setCoordinatorKeys(List.of(keys));
+    }
+
+    static InitProducerIdRequestData initProducerId() {
+        return new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(NEVER_MILLIS);
+    }
+
+    static ProduceRequestData produce(Topic topic, MemoryRecords batch) {
+        return produce(topic, List.of(to(0, batch)));
+    }
+
+    static ProduceRequestData produce(Topic topic, List<PartitionProduceData> partitions) {
+        ProduceRequestData request =
+                new ProduceRequestData().setAcks((short) -1).setTimeoutMs(NEVER_MILLIS);
+        request.topicData().add(new TopicProduceData().setName(topic.name()).setPartitionData(partitions));
+        return request;
+    }
+
+    static PartitionProduceData to(int partition, MemoryRecords batch) {
+        return new PartitionProduceData().setIndex(partition).setRecords(batch);
+    }
+
+    /** Does not wait for records. */
+    static FetchRequestData fetch(Topic topic, FetchPartition... partitions) {
+        return new FetchRequestData()
+                .setMinBytes(1)
+                .setTopics(List.of(new FetchTopic()
+                        .setTopic(topic.name())
+                        .setTopicId(topic.id())
+                        .setPartitions(List.of(partitions))));
+    }
+
+    static FetchPartition from(long offset) {
+        return new FetchPartition().setFetchOffset(offset).setPartitionMaxBytes(1 << 20);
+    }
+
+    static ListOffsetsRequestData listOffsets(Topic topic, ListOffsetsPartition... partitions) {
+        return new ListOffsetsRequestData()
+                .setReplicaId(-1)
+                .setTopics(List.of(new ListOffsetsTopic().setName(topic.name()).setPartitions(List.of(partitions))));
+    }
+
+    static ListOffsetsPartition at(long timestamp) {
+        return new ListOffsetsPartition().setTimestamp(timestamp);
+    }
+
+    /** A commit from outside the consumer group. */
+    static OffsetCommitRequestData commit(String group, Topic topic, OffsetCommitRequestPartition... partitions) {
+        return new OffsetCommitRequestData()
+                .setGroupId(group)
+                .setTopics(List.of(
+                        new OffsetCommitRequestTopic().setName(topic.name()).setPartitions(List.of(partitions))));
+    }
+
+    static OffsetCommitRequestPartition offset(long offset) {
+        return new OffsetCommitRequestPartition().setCommittedOffset(offset);
+    }
+
+    static OffsetFetchRequestData committed(String group, Topic topic) {
+        return committed(group, topic, List.of(0));
+    }
+
+    static OffsetFetchRequestData committed(String group, Topic topic, List<Integer> partitions) {
+        return new OffsetFetchRequestData()
+                .setGroupId(group)
+                .setTopics(List.of(
+                        new OffsetFetchRequestTopic().setName(topic.name()).setPartitionIndexes(partitions)));
+    }
+}
