@@ -12,6 +12,7 @@ import io.argosy.broker.state.queue.MessageTtls;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.RemotingAttributeRules;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +39,7 @@ final class MessageValidator {
      *     and properties
      */
     static Optional<BrokerError> validate(ProtoMessageValidator message, boolean remoting) {
-        return checkBody(message)
+        return checkBody(message, remoting)
                 .or(() -> checkMessageId(message))
                 .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
                 .or(() -> checkPriority(
@@ -98,8 +99,9 @@ final class MessageValidator {
                 .or(() -> checkMessageGroup(message));
     }
 
-    private static Optional<BrokerError> checkBody(ProtoMessageValidator message) {
-        if (message.bodyLength() == 0) {
+    private static Optional<BrokerError> checkBody(ProtoMessageValidator message, boolean remoting) {
+        // A Kafka record can be empty, and a remoting consumer retries it through a copy in its retry topic.
+        if (message.bodyLength() == 0 && !(remoting && ResourceNames.isRetryTopic(message.topic()))) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
         }
         if (message.bodyLength() > BODY_BYTES_MAX) {

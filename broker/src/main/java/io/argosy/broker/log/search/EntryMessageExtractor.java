@@ -4,6 +4,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /**
  * Extracts the messages that match a search from a log entry.
@@ -28,7 +30,8 @@ record EntryMessageExtractor(TopicCatalog topics) {
         for (MessageEntry messages : MessageEntry.allOf(entry)) {
             messages.visit(
                     batch -> findInMessages(entry, messages, batch, matcher, found),
-                    batch -> findInCompactBatch(entry, messages, batch, matcher, found));
+                    batch -> findInCompactBatch(entry, messages, batch, matcher, found),
+                    records -> findInRecords(entry, messages, records, matcher, found));
         }
     }
 
@@ -70,6 +73,32 @@ record EntryMessageExtractor(TopicCatalog topics) {
                 ordinal++;
             }
         }
+    }
+
+    /** Finds nothing if the topic is deleted. */
+    private void findInRecords(
+            LogEntry entry,
+            MessageEntry messages,
+            PublishRecords records,
+            SearchMatcher matcher,
+            Consumer<MessageLogOccurrence> found) {
+        List<Integer> ordinals = new ArrayList<>();
+        matcher.findIn(records, index -> ordinals.add(messages.firstOrdinal() + index));
+        Optional<TopicView> topic = topics.topic(records.topicId());
+        if (ordinals.isEmpty() || topic.isEmpty()) {
+            return;
+        }
+        IntFunction<ByteBuffer> byOrdinal = messages.messages(topic.get().name());
+        ordinals.forEach(ordinal -> found.accept(new MessageLogOccurrence(
+                entry.index(),
+                entry.term(),
+                ordinal,
+                records.timestampMillis(),
+                records.topicId(),
+                records.queueId(),
+                Optional.empty(),
+                Optional.empty(),
+                byOrdinal.apply(ordinal))));
     }
 
     /** Finds nothing if the topic is deleted or the bodies cannot be decompressed. */

@@ -37,6 +37,9 @@ public final class LogIndexer implements AutoCloseable {
     /** The amount of log that one Bloom filter covers. */
     static final long RANGE_BYTES = 8 << 20;
 
+    /** Ends a range early, because a few compressed Kafka batches can hold millions of keys. */
+    private static final int RANGE_HASHES_MAX = 900_000;
+
     /** The sleep when there are no new entries, and after indexing entries that were read from disk. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -217,17 +220,21 @@ public final class LogIndexer implements AutoCloseable {
         SequentialLogReader scan = new SequentialLogReader(messageLog);
         boolean whole = scan.visit(nextIndex, end, entry -> {
             addEntry(entry);
-            return currentRangeBytes < rangeBytes && !closed && !(writeRateHigh && scan.diskBytes() > 0);
+            return !isRangeFull() && !closed && !(writeRateHigh && scan.diskBytes() > 0);
         });
         corrupt |= scan.corruptCount() > 0;
         if (whole) {
             nextIndex = end + 1; // Advance even if the last entries were corrupt.
         }
-        if (currentRangeBytes >= rangeBytes || (following != null && nextIndex > end)) {
+        if (isRangeFull() || (following != null && nextIndex > end)) {
             close(nextIndex - 1);
             return scan.diskBytes() < rangeBytes / 2;
         }
         return false;
+    }
+
+    private boolean isRangeFull() {
+        return currentRangeBytes >= rangeBytes || hashCount >= RANGE_HASHES_MAX;
     }
 
     /** Returns the first log index at or after {@code first} that no Bloom filter covers. */

@@ -4,11 +4,13 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.BytesHash;
@@ -141,8 +143,22 @@ final class SearchIndexHashes {
         }
     }
 
+    private static void forEachHash(PublishRecords records, LongConsumer hashes) {
+        hashes.accept(
+                ofBatch(records.messageIdSeed(), MessageIdFormatter.toMessageIdSeconds(records.timestampMillis())));
+        for (RecordCursor cursor = records.batch().cursor(); cursor.next(); ) {
+            ByteBuffer key = cursor.key();
+            if (key != null) {
+                hashes.accept(ofKey(key, 0, key.remaining()));
+            }
+        }
+    }
+
     private static void forEachHash(MessageEntry messages, LongConsumer hashes) {
-        messages.visit(batch -> forEachHash(batch, hashes), batch -> forEachHash(batch, hashes));
+        messages.visit(
+                batch -> forEachHash(batch, hashes),
+                batch -> forEachHash(batch, hashes),
+                records -> forEachHash(records, hashes));
         messages.enqueueCauseUnlessCompact().ifPresent(cause -> {
             if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
                 atomic.ackedMessages().forEach(settled -> forEachHash(settled, hashes));

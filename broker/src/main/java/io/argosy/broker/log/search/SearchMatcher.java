@@ -1,11 +1,15 @@
 package io.argosy.broker.log.search;
 
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
 import io.argosy.wire.batch.MessageIdFormatter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
@@ -26,6 +30,9 @@ interface SearchMatcher {
     /** Passes the position within the batch of each matching message to {@code ordinals}, in ascending order. */
     void findIn(CompactBatch batch, IntConsumer ordinals);
 
+    /** Like {@link #findIn(CompactBatch, IntConsumer)}, for the records of a Kafka batch. */
+    void findIn(PublishRecords records, IntConsumer ordinals);
+
     /** Returns a matcher for a message ID. It matches at most one message per log entry. */
     static SearchMatcher forMessageId(String id) {
         byte[] text = id.getBytes(StandardCharsets.UTF_8);
@@ -45,12 +52,26 @@ interface SearchMatcher {
 
             @Override
             public void findIn(CompactBatch batch, IntConsumer ordinals) {
+                findAmongConsecutiveIds(batch.messageId(0), batch.count(), ordinals);
+            }
+
+            @Override
+            public void findIn(PublishRecords records, IntConsumer ordinals) {
+                findAmongConsecutiveIds(
+                        RecordBatchExpander.messageId(records, 0),
+                        records.batch().count(),
+                        ordinals);
+            }
+
+            private void findAmongConsecutiveIds(String firstId, int count, IntConsumer ordinals) {
                 if (id.length() != MessageIdFormatter.LENGTH
-                        || !id.startsWith(batch.messageId(0).substring(0, 26))) {
+                        || !id.regionMatches(0, firstId, 0, 26)
+                        || !id.chars().allMatch(HexFormat::isHexDigit)) {
                     return;
                 }
-                int counter = Integer.parseUnsignedInt(id.substring(26), 16) - batch.messageIdCounter();
-                if (counter >= 0 && counter < batch.count()) {
+                int counter =
+                        HexFormat.fromHexDigits(id.substring(26)) - HexFormat.fromHexDigits(firstId.substring(26));
+                if (counter >= 0 && counter < count) {
                     ordinals.accept(counter);
                 }
             }
@@ -84,6 +105,19 @@ interface SearchMatcher {
                     });
                 }
                 return found[0];
+            }
+
+            @Override
+            public void findIn(PublishRecords records, IntConsumer ordinals) {
+                if (!topicIds.contains(records.topicId())) {
+                    return;
+                }
+                ByteBuffer wanted = ByteBuffer.wrap(text);
+                for (RecordCursor cursor = records.batch().cursor(); cursor.next(); ) {
+                    if (wanted.equals(cursor.key())) {
+                        ordinals.accept(cursor.index());
+                    }
+                }
             }
 
             @Override

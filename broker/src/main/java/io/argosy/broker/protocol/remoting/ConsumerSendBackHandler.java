@@ -182,7 +182,8 @@ record ConsumerSendBackHandler(OffsetMessageIds offsetMessageIds, InstantSource 
     }
 
     private Message copyMessageForTopic(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
-        Message.Builder copy = Message.newBuilder();
+        // A private field can hold the original key and headers of a Kafka record.
+        Message.Builder copy = Message.newBuilder().setUnknownFields(message.getUnknownFields());
         message.getUserPropertiesMap().forEach((name, value) -> {
             // Clients may not send certain properties, such as those that mark a dead-letter message. Store these in
             // the message's extension for the remoting protocol, instead of as user properties.

@@ -50,6 +50,14 @@ final class RemotingMessageCodec {
     /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */
     private static final int STORE_HOST_IPV6_FLAG = 1 << 5;
 
+    private static final int COMPRESSED_FLAG = 1;
+
+    /**
+     * The zlib stream of no bytes, which is sent for an empty Kafka record. Java clients decode a body of length 0 as
+     * null, on which the push consumer of version 4 fails.
+     */
+    private static final ByteString COMPRESSED_EMPTY_BODY = ByteString.fromHex("789c030000000001");
+
     private static final int MAGIC = 0xDAA320A7;
     private static final int FIXED_FIELDS_BYTES = 83;
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
@@ -308,7 +316,8 @@ final class RemotingMessageCodec {
             OffsetMessageIds.Id id) {
         HostAddress host = id.host();
         SystemProperties system = message.getSystemProperties();
-        ByteString body = message.getBody();
+        boolean empty = message.getBody().isEmpty();
+        ByteString body = empty ? COMPRESSED_EMPTY_BODY : message.getBody();
         byte[] name = topic.getBytes(UTF_8);
         byte[] text = RemotingProperties.encode(properties).getBytes(UTF_8);
         if (text.length > PROPERTIES_BYTES_MAX) {
@@ -326,7 +335,7 @@ final class RemotingMessageCodec {
         out.putInt(total).putInt(MAGIC).putInt((int) crc.getValue() & Integer.MAX_VALUE);
         out.putInt(system.getQueueId()).putInt(own.getFlag());
         out.putLong(system.getQueueOffset()).putLong(id.position());
-        out.putInt(host.isIpv6() ? systemFlag | STORE_HOST_IPV6_FLAG : systemFlag);
+        out.putInt(systemFlag | (host.isIpv6() ? STORE_HOST_IPV6_FLAG : 0) | (empty ? COMPRESSED_FLAG : 0));
         out.putLong(millis(system.getBornTimestamp()));
         out.putLong(packIpv4AndPort(system.getBornHost()));
         out.putLong(millis(system.getStoreTimestamp()));

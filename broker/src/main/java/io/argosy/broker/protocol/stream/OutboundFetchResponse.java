@@ -70,6 +70,7 @@ final class OutboundFetchResponse {
         private final List<Part> parts = new ArrayList<>();
         private int partsBytes;
         private int payloadBytes;
+        private int omittedCount;
         private final String topic;
         private final String group;
 
@@ -90,10 +91,13 @@ final class OutboundFetchResponse {
                     || (!group.isEmpty() && !stored.targetGroup().orElse(group).equals(group));
             MessageEntry entry = skipped ? null : stored.toPlainBatch(range, topic);
             int firstOrdinal = entry == null ? 0 : range.firstOrdinal() - entry.firstOrdinal();
+            int count =
+                    entry == null ? range.count() : Math.min(range.count(), entry.endOrdinal() - range.firstOrdinal());
+            omittedCount = range.count() - count;
             int entryBytes = entry == null ? 0 : entry.sizeBytes();
             int fieldsBytes = CodedOutputStream.computeUInt64Size(Run.BASE_OFFSET_FIELD_NUMBER, range.baseOffset())
                     + CodedOutputStream.computeUInt32Size(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal)
-                    + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, range.count())
+                    + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, count)
                     + CodedOutputStream.computeUInt64Size(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, range.timestampMillis())
                     + CodedOutputStream.computeTagSize(Run.PAYLOAD_FIELD_NUMBER)
                     + CodedOutputStream.computeUInt32SizeNoTag(entryBytes);
@@ -108,7 +112,7 @@ final class OutboundFetchResponse {
                 out.writeUInt32NoTag(runBytes);
                 out.writeUInt64(Run.BASE_OFFSET_FIELD_NUMBER, range.baseOffset());
                 out.writeUInt32(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal);
-                out.writeUInt32(Run.COUNT_FIELD_NUMBER, range.count());
+                out.writeUInt32(Run.COUNT_FIELD_NUMBER, count);
                 out.writeUInt64(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, range.timestampMillis());
                 out.writeTag(Run.PAYLOAD_FIELD_NUMBER, LENGTH_DELIMITED);
                 out.writeUInt32NoTag(entryBytes);
@@ -120,6 +124,11 @@ final class OutboundFetchResponse {
             partsBytes = Math.addExact(partsBytes, head.length + entryBytes);
             payloadBytes += entryBytes;
             return entryBytes;
+        }
+
+        @Override
+        public int omittedCount() {
+            return omittedCount;
         }
 
         boolean isEmpty() {

@@ -1,5 +1,8 @@
 package io.argosy.broker.state.message;
 
+import static io.argosy.broker.state.message.ProtobufFieldCursor.fields;
+import static io.argosy.broker.state.message.ProtobufFieldCursor.value;
+import static io.argosy.broker.state.message.ProtobufFieldCursor.valueOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.wire.batch.BytesHash;
@@ -29,7 +32,6 @@ public final class DeadLetterSplicer {
 
     private static final int HEADER_BYTES_MAX = 7;
     private static final int DLQ_PREFIX = utf8("DLQ_").getInt();
-    private static final ByteBuffer EMPTY = utf8("");
     private static final ByteBuffer ID_KEY = utf8(DeadLetterProperties.ORIGIN_MESSAGE_ID);
     private static final ByteBuffer OFFSET_KEY = utf8(DeadLetterProperties.ORIGIN_OFFSET);
 
@@ -99,22 +101,6 @@ public final class DeadLetterSplicer {
 
     private static ByteBuffer utf8(String text) {
         return ByteBuffer.wrap(text.getBytes(UTF_8));
-    }
-
-    private static ProtobufFieldCursor fields(ByteBuffer in) {
-        return new ProtobufFieldCursor(in, in.position(), in.limit());
-    }
-
-    private static ByteBuffer value(ByteBuffer in, ProtobufFieldCursor field) {
-        return in.slice(field.valuePosition, field.valueEnd - field.valuePosition);
-    }
-
-    private static ByteBuffer valueOf(ByteBuffer in, int number) {
-        ByteBuffer last = EMPTY;
-        for (ProtobufFieldCursor field = fields(in); field.next(); ) {
-            last = field.fieldNumber == number ? value(in, field) : last;
-        }
-        return last;
     }
 
     private void writeFieldsExcept(ByteBuffer in, int number) {

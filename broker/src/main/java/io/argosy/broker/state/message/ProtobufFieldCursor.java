@@ -12,6 +12,8 @@ final class ProtobufFieldCursor {
     static final int LENGTH_DELIMITED = 2;
     static final int FIXED32 = 5;
 
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
+
     private final ByteBuffer in;
     private int nextPosition;
     private final int endPosition;
@@ -25,6 +27,23 @@ final class ProtobufFieldCursor {
         this.in = in;
         this.nextPosition = position;
         this.endPosition = endPosition;
+    }
+
+    static ProtobufFieldCursor fields(ByteBuffer in) {
+        return new ProtobufFieldCursor(in, in.position(), in.limit());
+    }
+
+    static ByteBuffer value(ByteBuffer in, ProtobufFieldCursor field) {
+        return in.slice(field.valuePosition, field.valueEnd - field.valuePosition);
+    }
+
+    /** Returns the value of the last field with this number; no bytes if there is none. */
+    static ByteBuffer valueOf(ByteBuffer in, int number) {
+        ByteBuffer last = EMPTY;
+        for (ProtobufFieldCursor field = fields(in); field.next(); ) {
+            last = field.fieldNumber == number ? value(in, field) : last;
+        }
+        return last;
     }
 
     boolean next() {

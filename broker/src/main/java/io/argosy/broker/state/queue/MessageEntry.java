@@ -9,10 +9,15 @@ import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.message.MessageToRecordConverter;
+import io.argosy.broker.state.message.RecordBatchExpander;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
@@ -37,9 +42,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageEntry {
 
+    /** The size at which {@link #toPlainBatch} stops converting a Kafka batch, which can expand to tens of megabytes. */
+    private static final int EXPANDED_RECORDS_BYTES = 1 << 20;
+
     private enum Format {
         INDIVIDUAL,
         COMPACT,
+        RECORDS,
         LOST
     }
 
@@ -94,7 +103,14 @@ public final class MessageEntry {
                 }
                 yield parts;
             }
-            case PUBLISH_RECORDS -> List.of();
+            case PUBLISH_RECORDS -> {
+                List<MessageEntry> parts = new ArrayList<>();
+                for (MessagePayload part : PublishRecords.parts(command.bytes())) {
+                    var numbered = new MessagePayload(part.bytes(), command.firstOrdinal() + part.firstOrdinal());
+                    parts.add(new MessageEntry(numbered, kind, Format.RECORDS, bytes -> bytes, null));
+                }
+                yield parts;
+            }
             case KEEP, SAVE -> List.of(); // They hold only copies, which are read from the state store.
             case CREATE_TOPIC, DELETE_TOPIC, DELETED_TOPIC, CONFIGURE, REPLACE_SETTINGS, NOTE_CHANGE -> List.of();
             case CONFIGURE_GROUP, DELETE_GROUP, DELETED_GROUP, FORGET_TOPIC, KEEP_FILTERS -> List.of();
@@ -179,9 +195,12 @@ public final class MessageEntry {
     }
 
     /** Passes the batch, unless it is lost, to the callback for its format. For readers that scan it in place. */
-    public void visit(Consumer<PublishBatch> individual, Consumer<CompactBatch> compact) {
+    public void visit(
+            Consumer<PublishBatch> individual, Consumer<CompactBatch> compact, Consumer<PublishRecords> records) {
         if (format == Format.INDIVIDUAL) {
             individual.accept(asPublishBatch());
+        } else if (format == Format.RECORDS) {
+            records.accept(asRecords());
         } else if (!isLost()) {
             compact.accept(asCompactBatch());
         }
@@ -191,9 +210,13 @@ public final class MessageEntry {
      * Returns the serialized RocketMQ messages by ordinal. The ordinal must not decrease between calls. A lost message
      * has no bytes.
      *
-     * @param topic the full topic name, which a compact batch does not store
+     * @param topic the full topic name, which compact and Kafka batches do not store
      */
     public IntFunction<ByteBuffer> messages(String topic) {
+        if (format == Format.RECORDS) {
+            IntFunction<ByteBuffer> byIndex = recordExpander().messages(topic);
+            return ordinal -> byIndex.apply(ordinal - firstOrdinal());
+        }
         // Decompression cannot fail, because the leader verified the message bodies before it stored the batch.
         return messages(batch -> batch.decompressBodies().map(bodies -> new CompactBatchExpander(batch, bodies, topic)))
                 .orElseThrow();
@@ -207,6 +230,7 @@ public final class MessageEntry {
                 expanders
                         .apply(asCompactBatch())
                         .map(expander -> ordinal -> expander.message(ordinal - firstOrdinal()));
+            case RECORDS -> throw new IllegalStateException("a Kafka batch has its own expander");
             case LOST -> Optional.of(ordinal -> ByteBuffer.allocate(0));
         };
     }
@@ -240,13 +264,15 @@ public final class MessageEntry {
                 asCompactBatch().count() == range.count()
                         ? command
                         : expand(range, topic, sizeBytes()).orElse(command);
+            case RECORDS -> command; // Kafka consumers receive the bytes that the producer sent.
             case LOST -> command;
         };
     }
 
     /**
      * Returns a batch with the range's messages in a form that the Argosy client decodes: a PUBLISH command, or a
-     * compact batch without delivery times and message groups. That is usually this batch.
+     * compact batch without delivery times and message groups. That is usually this batch. For a Kafka batch, the
+     * result can {@linkplain #endOrdinal end} before the range does.
      */
     public MessageEntry toPlainBatch(ConsecutiveMessageRange range, String topic) {
         return switch (format) {
@@ -263,8 +289,57 @@ public final class MessageEntry {
                 // A response that shared the bytes of a larger entry would hold more memory than it has reserved.
                 yield source != null ? this : of(command.copy());
             }
+            case RECORDS -> of(expandRecords(range, topic));
             case LOST -> this;
         };
+    }
+
+    /** Returns the ordinal after the last message. A lost batch stands for any number of messages. */
+    public int endOrdinal() {
+        return switch (format) {
+            case INDIVIDUAL -> firstOrdinal() + asPublishBatch().count();
+            case COMPACT -> firstOrdinal() + asCompactBatch().count();
+            case RECORDS -> firstOrdinal() + asRecords().batch().count();
+            case LOST -> Integer.MAX_VALUE;
+        };
+    }
+
+    /**
+     * Returns the range's messages for a Kafka consumer.
+     *
+     * <ul>
+     *   <li>A Kafka batch is returned whole and without a copy, so it can begin before the range.
+     *   <li>Lost messages, and messages that were redriven to one consumer group, become a marker that clients skip.
+     *   <li>Other messages are converted: as many as fit into {@code bytesMax}, but at least one. If the result ends
+     *       before the range does, no later batch of the queue may follow it in the response.
+     * </ul>
+     */
+    public FetchedRecordBatch toRecordBatch(ConsecutiveMessageRange range, int bytesMax) {
+        if (isLost() || targetGroup().isPresent()) {
+            ByteBuffer marker = RecordBatchBuilder.skipMarker(range.timestampMillis());
+            return new FetchedRecordBatch(range.endOffset() - 1, range.endOffset(), marker);
+        }
+        int first = range.firstOrdinal() - firstOrdinal();
+        if (format == Format.RECORDS) {
+            RecordBatch batch = asRecords().batch();
+            long baseOffset = range.baseOffset() - first;
+            return new FetchedRecordBatch(baseOffset, baseOffset + batch.count(), batch.bytes());
+        }
+        RecordBatchBuilder records = format == Format.COMPACT
+                ? MessageToRecordConverter.convert(asCompactBatch(), first, range.count(), bytesMax)
+                : MessageToRecordConverter.convert(asPublishBatch(), first, range.count(), bytesMax);
+        return new FetchedRecordBatch(
+                range.baseOffset(), range.baseOffset() + records.count(), records.build(range.timestampMillis()));
+    }
+
+    /** Returns the stored Kafka batch; empty if the messages have another format. */
+    public Optional<RecordBatch> recordBatch() {
+        return format == Format.RECORDS ? Optional.of(asRecords().batch()) : Optional.empty();
+    }
+
+    /** Decompresses the {@link #recordBatch}, which must be present. */
+    RecordBatchExpander recordExpander() {
+        return new RecordBatchExpander(asRecords());
     }
 
     /** Returns the range as one batch, if the range is a whole compact batch that fits into {@code bytesMax}. */
@@ -299,6 +374,31 @@ public final class MessageEntry {
 
     private CompactBatch asCompactBatch() {
         return CompactBatch.of(payloadExtractor.apply(command.bytes()));
+    }
+
+    private PublishRecords asRecords() {
+        return PublishRecords.decode(command.bytes());
+    }
+
+    private MessagePayload expandRecords(ConsecutiveMessageRange range, String topic) {
+        IntFunction<ByteBuffer> byOrdinal = messages(topic);
+        List<ByteBuffer> messages = new ArrayList<>();
+        int bytes = 0;
+        while (messages.size() < range.count() && bytes < EXPANDED_RECORDS_BYTES) {
+            ByteBuffer message = byOrdinal.apply(range.firstOrdinal() + messages.size());
+            messages.add(message);
+            bytes += message.remaining();
+        }
+        PublishRecords records = asRecords();
+        var builder = new PublishBatch.Builder(
+                records.topicId(),
+                records.queueId(),
+                records.timestampMillis(),
+                ClientHash.NONE,
+                messages.size(),
+                bytes);
+        messages.forEach(message -> builder.add(message, 0, message.remaining(), 0));
+        return new MessagePayload(builder.build().encode(), range.firstOrdinal());
     }
 
     private MessagePayload slicePublishBatch(ConsecutiveMessageRange range) {

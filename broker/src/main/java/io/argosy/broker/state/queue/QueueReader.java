@@ -2,6 +2,8 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.message.RecordBatchExpander;
+import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.saved.SavedMessageTable;
 import io.argosy.broker.state.saved.SavedRow;
 import io.argosy.broker.state.store.LogIndexLruCache;
@@ -11,6 +13,7 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatch;
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +44,8 @@ public final class QueueReader {
     private static final long BODY_CACHE_BYTES_MAX = 4 << 20;
     private static final long READ_BYTES_MAX = 8 << 20;
 
+    private static final long RECORD_CACHE_BYTES_MAX = 3L * RecordBatch.DECOMPRESSED_BYTES_MAX;
+
     /** The estimated heap overhead of each cached value. */
     private static final int CACHE_OVERHEAD_BYTES = 256;
 
@@ -56,6 +61,11 @@ public final class QueueReader {
             new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + CACHE_OVERHEAD_BYTES);
     private final LogIndexLruCache<ByteBuffer> bodyCache =
             new LogIndexLruCache<>(BODY_CACHE_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
+    private final LogIndexLruCache<CachedRecords> recordCache =
+            new LogIndexLruCache<>(RECORD_CACHE_BYTES_MAX, CachedRecords::sizeBytes);
+
+    /** A partly read Kafka batch. The reference is soft, because a few such batches are much for a small heap. */
+    private record CachedRecords(SoftReference<RecordBatchExpander> expander, int sizeBytes) {}
 
     /**
      * Creates a reader of the given log.
@@ -118,6 +128,12 @@ public final class QueueReader {
         CompletableFuture<List<StoredMessages>> continueRead(List<LogEntry> fetched) {
             while (nextIndex < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange range = ranges.get(nextIndex);
+                Optional<RecordBatchExpander> records = cachedRecords(range);
+                if (records.isPresent()) {
+                    collectRecords(range, records.get(), 0);
+                    nextIndex++;
+                    continue;
+                }
                 Optional<MessageEntry> payload = fetchedEntry(fetched, range.logIndex())
                         .or(() -> log.cachedEntry(range.logIndex()))
                         .or(() -> entryCache.get(range.logIndex()))
@@ -191,7 +207,37 @@ public final class QueueReader {
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
+        private Optional<RecordBatchExpander> cachedRecords(ConsecutiveMessageRange range) {
+            return recordCache.get(range.logIndex()).map(cached -> cached.expander.get());
+        }
+
+        /** Collects nothing if the topic was deleted permanently. */
+        private void collectRecords(ConsecutiveMessageRange range, RecordBatchExpander records, int firstOrdinal) {
+            topics.topicIncludingDeleted(topicId)
+                    .map(topic -> records.messages(topic.name()))
+                    .ifPresent(byIndex ->
+                            collect(range, ordinal -> byIndex.apply(ordinal - firstOrdinal), Optional.empty()));
+        }
+
+        private void collectAndCacheRecords(ConsecutiveMessageRange range, MessageEntry entry) {
+            RecordBatchExpander records = entry.recordExpander();
+            int countBefore = messages.size();
+            collectRecords(range, records, entry.firstOrdinal());
+            // The cache holds one batch per log entry. Batches that share an entry are small.
+            if (messages.size() - countBefore < records.count() && !range.isMultiQueue()) {
+                recordCache.remove(range.logIndex()); // Its reference may have been cleared.
+                recordCache.put(
+                        range.logIndex(),
+                        new CachedRecords(
+                                new SoftReference<>(records), records.sizeBytes() + 4 * CACHE_OVERHEAD_BYTES));
+            }
+        }
+
         private void collectMessages(ConsecutiveMessageRange range, MessageEntry entry) {
+            if (entry.recordBatch().isPresent()) {
+                collectAndCacheRecords(range, entry);
+                return;
+            }
             Optional<StoredMessages.Batch> whole = wholeBatches
                     ? topics.topicIncludingDeleted(topicId)
                             .flatMap(topic -> entry.asWholeBatch(range, topic.name(), bytesMax - bytes))
@@ -201,13 +247,15 @@ public final class QueueReader {
                 messages.add(whole.get());
                 return;
             }
-            Optional<String> targetGroup = entry.targetGroup();
-            Optional<IntFunction<ByteBuffer>> byOrdinal = entry.messages(batch -> expander(range, batch));
-            for (int i = 0;
-                    byOrdinal.isPresent() && i < range.count() && (messages.isEmpty() || bytes < bytesMax);
-                    i++) {
+            entry.messages(batch -> expander(range, batch))
+                    .ifPresent(byOrdinal -> collect(range, byOrdinal, entry.targetGroup()));
+        }
+
+        private void collect(
+                ConsecutiveMessageRange range, IntFunction<ByteBuffer> byOrdinal, Optional<String> targetGroup) {
+            for (int i = 0; i < range.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
                 int ordinal = range.firstOrdinal() + i;
-                ByteBuffer message = byOrdinal.get().apply(ordinal);
+                ByteBuffer message = byOrdinal.apply(ordinal);
                 bytes += message.remaining();
                 messages.add(new StoredMessage(
                         range.baseOffset() + i,

@@ -22,6 +22,7 @@ import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.RecordBackupProgress;
@@ -38,7 +39,10 @@ import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.output.OfflineCommand;
 import io.argosy.raft.EntryType;
@@ -400,7 +404,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
             StringBuilder text = new StringBuilder(conditions.isEmpty() ? "" : describeConditions(body, conditions));
             entry.visit(
                     batch -> text.append(describePublish(body, batch)),
-                    batch -> text.append(describePublish(body, batch)));
+                    batch -> text.append(describePublish(body, batch)),
+                    records -> text.append(describePublish(body, records)));
             return text.toString();
         }
 
@@ -421,6 +426,34 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     String id = batch.messageId(cursor.ordinal());
                     list.addObject().put("messageId", id).put("bodyBytes", cursor.bodyLength());
                     text.append(formatMessageLine(id, cursor.bodyLength()));
+                }
+            }
+            return text.toString();
+        }
+
+        private String describePublish(ObjectNode body, PublishRecords records) {
+            RecordBatch batch = records.batch();
+            body.put("topicId", records.topicId())
+                    .put("queueId", records.queueId())
+                    .put("count", batch.count())
+                    .put("codec", batch.codec().name());
+            StringBuilder text = new StringBuilder(
+                    "topic=" + records.topicId() + " queue=" + records.queueId() + " messages=" + batch.count());
+            if (batch.isIdempotent()) {
+                // Kafka clients log the producer ID as a decimal number.
+                body.put("producerId", Long.toString(batch.producerId()))
+                        .put("epoch", batch.producerEpoch())
+                        .put("sequence", batch.baseSequence());
+                text.append(" producerId=" + batch.producerId() + " epoch=" + batch.producerEpoch() + " sequence="
+                        + batch.baseSequence());
+            }
+            if (showMessages) {
+                var list = body.putArray("messages");
+                for (RecordCursor cursor = batch.cursor(); cursor.next(); ) {
+                    String id = RecordBatchExpander.messageId(records, cursor.index());
+                    int bodyBytes = Math.max(0, cursor.valueBytes());
+                    list.addObject().put("messageId", id).put("bodyBytes", bodyBytes);
+                    text.append(formatMessageLine(id, bodyBytes));
                 }
             }
             return text.toString();

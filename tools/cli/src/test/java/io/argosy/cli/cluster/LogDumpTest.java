@@ -8,6 +8,10 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.message.RecordBatchExpander;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.cli.Run;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -64,6 +68,21 @@ final class LogDumpTest {
             assertThat(item.path("command").asText()).isEqualTo("PUBLISH_MULTI");
             assertThat(item.path("batches").findValuesAsText("queueId")).containsExactly("3", "5");
         });
+    }
+
+    @Test
+    void kafkaRecordsAreShownWithTheirMessageIds() throws IOException {
+        RecordBatchBuilder builder = new RecordBatchBuilder(0, 1000);
+        builder.add(null, ByteBuffer.allocate(3));
+        builder.add(null, null);
+        var records = new PublishRecords(1_700_000_000_000L, 1, 5, 0, 42, RecordBatch.of(builder.build(1)));
+        writeLog(records);
+
+        dump("--messages")
+                .assertSucceeded()
+                .assertOutContains("topic=1 queue=5 messages=2")
+                .assertOutContains(RecordBatchExpander.messageId(records, 0) + " body=3 bytes")
+                .assertOutContains(RecordBatchExpander.messageId(records, 1) + " body=0 bytes");
     }
 
     @Test

@@ -1,0 +1,147 @@
+package io.argosy.broker.state.message;
+
+import static io.argosy.broker.state.message.ProtobufFieldCursor.fields;
+import static io.argosy.broker.state.message.ProtobufFieldCursor.value;
+import static io.argosy.broker.state.message.ProtobufFieldCursor.valueOf;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.records.RecordBatchBuilder;
+import io.argosy.broker.state.records.RecordCursor;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.protocol.MessageBodyDecoder;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts the messages of other protocols into Kafka records. For a copy of a Kafka record, such as a dead-letter
+ * message, it reverses {@link RecordBatchExpander}.
+ */
+public final class MessageToRecordConverter {
+    // Protobuf field numbers in RocketMQ's Message type, and in a user property.
+    private static final int USER_PROPERTY_FIELD = 2;
+    private static final int SYSTEM_PROPERTIES_FIELD = 3;
+    private static final int BODY_FIELD = 4;
+    private static final int NAME_FIELD = 1;
+    private static final int VALUE_FIELD = 2;
+
+    // Protobuf field numbers in RocketMQ's SystemProperties type.
+    private static final int TAG_FIELD = 1;
+    private static final int KEYS_FIELD = 2;
+    private static final int BODY_ENCODING_FIELD = 5;
+    private static final int MESSAGE_GROUP_FIELD = 17;
+
+    private static final int ENCODING_GZIP = 2;
+
+    /** The usual size of a record without its key, value and headers. */
+    private static final int RECORD_OVERHEAD_BYTES = 16;
+
+    private static final ByteBuffer TAG_HEADER = ByteBuffer.wrap("argosy.tag".getBytes(UTF_8));
+    private static final ByteBuffer NULL_PROPERTY = ByteBuffer.wrap(RecordAttributes.NULL_PROPERTY.getBytes(UTF_8));
+
+    private MessageToRecordConverter() {}
+
+    /** Converts up to {@code count} messages from position {@code first} on: as many as fit, but at least one. */
+    public static RecordBatchBuilder convert(PublishBatch batch, int first, int count, int bytesMax) {
+        ByteBuffer bytes = batch.encode();
+        var records = new RecordBatchBuilder(bytes.remaining() / batch.count() * count, bytesMax);
+        int position = batch.messagesPosition();
+        boolean fits = true;
+        for (int i = 0; fits && i < first + count; i++) {
+            if (i >= first) {
+                ByteBuffer message = bytes.slice(position, batch.messageLength(i));
+                fits = add(records, message, valueOf(message, SYSTEM_PROPERTIES_FIELD), valueOf(message, BODY_FIELD));
+            }
+            position += batch.messageLength(i);
+        }
+        return records;
+    }
+
+    /** Like {@link #convert(PublishBatch, int, int, int)}, for a compact batch. */
+    public static RecordBatchBuilder convert(CompactBatch batch, int first, int count, int bytesMax) {
+        int averageBytes = (batch.metaBytes() + batch.bodiesBytes()) / batch.count() + RECORD_OVERHEAD_BYTES;
+        var records = new RecordBatchBuilder(averageBytes * count, bytesMax);
+        ByteBuffer bytes = batch.bytes();
+        ByteBuffer bodies = batch.decompressBodies().orElseThrow(); // The leader has verified them.
+        CompactBatchCursor cursor = batch.cursor();
+        boolean fits = true;
+        for (int i = first; fits && i < first + count; i++) {
+            cursor.moveTo(i);
+            ByteBuffer body = bodies.slice(cursor.bodyPosition(), cursor.bodyLength());
+            fits = batch.hasAttributes()
+                    ? add(
+                            records,
+                            bytes.slice(cursor.propertiesPosition(), cursor.propertiesLength()),
+                            bytes.slice(cursor.systemPropertiesPosition(), cursor.systemPropertiesLength()),
+                            body)
+                    : records.add(null, body);
+        }
+        return records;
+    }
+
+    /** @param message a whole message, or only its user properties */
+    private static boolean add(RecordBatchBuilder records, ByteBuffer message, ByteBuffer system, ByteBuffer body) {
+        // A producer can put any bytes into the private field. They are ignored unless they are well-formed.
+        ByteBuffer encodedOriginal = valueOf(message, RecordAttributes.ORIGINAL_FIELD);
+        RecordCursor original = encodedOriginal.hasRemaining()
+                ? RecordBatchBuilder.decodeKeyAndHeaders(encodedOriginal).orElse(null)
+                : null;
+        Map<String, String> convertedHeaders = Map.of();
+        if (original != null) {
+            records.addHeadersOf(original);
+            convertedHeaders = new RecordAttributes(original).properties;
+        }
+        boolean nullValue = false;
+        for (ProtobufFieldCursor field = fields(message); field.next(); ) {
+            if (field.fieldNumber == USER_PROPERTY_FIELD) {
+                ByteBuffer name = valueOf(value(message, field), NAME_FIELD);
+                ByteBuffer value = valueOf(value(message, field), VALUE_FIELD);
+                if (!body.hasRemaining() && name.equals(NULL_PROPERTY)) {
+                    nullValue = true;
+                } else if (!contains(convertedHeaders, name, value)) {
+                    records.addHeader(name, value);
+                }
+            }
+        }
+        ByteBuffer tag = valueOf(system, TAG_FIELD);
+        if (tag.hasRemaining()) {
+            records.addHeader(TAG_HEADER, tag);
+        }
+        return records.add(
+                original != null ? original.key() : keyOf(system), nullValue ? null : decompress(system, body));
+    }
+
+    private static boolean contains(Map<String, String> properties, ByteBuffer name, ByteBuffer value) {
+        return !properties.isEmpty()
+                && RecordAttributes.decode(value).equals(properties.get(RecordAttributes.decode(name)));
+    }
+
+    private static @Nullable ByteBuffer keyOf(ByteBuffer system) {
+        ByteBuffer messageGroup = valueOf(system, MESSAGE_GROUP_FIELD);
+        if (messageGroup.hasRemaining()) {
+            return messageGroup;
+        }
+        for (ProtobufFieldCursor field = fields(system); field.next(); ) {
+            if (field.fieldNumber == KEYS_FIELD) {
+                return value(system, field);
+            }
+        }
+        return null;
+    }
+
+    /** Returns the stored body if it is uncompressed, corrupt or too large. */
+    private static ByteBuffer decompress(ByteBuffer system, ByteBuffer body) {
+        ByteBuffer encoding = valueOf(system, BODY_ENCODING_FIELD);
+        if (!encoding.hasRemaining() || encoding.get(0) != ENCODING_GZIP) {
+            return body;
+        }
+        return MessageBodyDecoder.inflate(UnsafeByteOperations.unsafeWrap(body), MessageBodyDecoder.BYTES_MAX)
+                .filter(inflated -> inflated.size() <= MessageBodyDecoder.BYTES_MAX)
+                .map(ByteString::asReadOnlyByteBuffer)
+                .orElse(body);
+    }
+}
