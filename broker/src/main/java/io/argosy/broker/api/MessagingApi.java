@@ -12,6 +12,7 @@ public record MessagingApi(
         ConsumerOffsetApi offsets,
         QueueAssignmentApi assignments,
         GroupMembershipApi members,
+        GroupCoordinatorApi groups,
         QueueLockApi queueLocks,
         TopicCreator topicCreator,
         DeadLetterWriteApi deadLetters) {}

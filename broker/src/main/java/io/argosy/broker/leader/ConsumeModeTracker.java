@@ -14,9 +14,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Replicates two facts about each consumer group, so that the next leader knows them (docs/adr/0035):
+ * Replicates three facts about each consumer group, so that the next leader knows them (docs/adr/0035):
  * <ul>
  *   <li>Whether the consumer group is in broadcast mode, in which every consumer gets every message.
+ *   <li>Whether its latest consumers were all Kafka consumers.
  *   <li>Whether it has connected consumers that read by offset, and since which Raft term. These are pull consumers and
  *       consumers that use RocketMQ's remoting protocol.
  * </ul>
@@ -54,8 +55,17 @@ final class ConsumeModeTracker {
         replicator.put(user, broadcastModeMetadataKey(group), broadcasts ? 1 : 0);
     }
 
-    /** Deletes the consumer group's broadcast and connected marks. */
+    boolean isKafka(String group) {
+        return replicator.get(kafkaMetadataKey(group)) != 0;
+    }
+
+    void setKafka(String user, String group, boolean kafka) {
+        replicator.put(user, kafkaMetadataKey(group), kafka ? 1 : 0);
+    }
+
+    /** Deletes the consumer group's records. */
     void removeGroup(String group) {
+        replicator.remove(kafkaMetadataKey(group));
         replicator.remove(broadcastModeMetadataKey(group));
         replicator.remove(connectedGroupMetadataKey(group));
     }
@@ -123,6 +133,10 @@ final class ConsumeModeTracker {
 
     private static UUID broadcastModeMetadataKey(String group) {
         return PerUserLruCache.key("broadcasts", group).digest();
+    }
+
+    private static UUID kafkaMetadataKey(String group) {
+        return PerUserLruCache.key("kafka", group).digest();
     }
 
     private static UUID connectedGroupMetadataKey(String group) {

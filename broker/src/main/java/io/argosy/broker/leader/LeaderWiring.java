@@ -10,6 +10,8 @@ import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
 import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
+import io.argosy.broker.leader.consume.ProgressLog;
+import io.argosy.broker.leader.coordinator.GroupCoordinator;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
@@ -80,6 +82,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Creates and connects the components that serve requests while this replica is the Raft leader. The server and the
@@ -145,6 +148,7 @@ public final class LeaderWiring {
     private final ConsumerGroupExpiry consumerGroupExpiry;
     private final DeletedResourcePurger purger;
     private final QueueAssignmentCoordinator assignmentCoordinator;
+    private final GroupCoordinator groupCoordinator;
     private final MessagingApi api;
     private volatile Optional<DelayedMessageScheduler> delayScheduler = Optional.empty();
 
@@ -213,6 +217,9 @@ public final class LeaderWiring {
                 remotingGroupCoordinator.registry(),
                 state.consumerGroups(),
                 new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock));
+        groupCoordinator = new GroupCoordinator(
+                new ProgressLog(service), state.features(), clients, noEffectExplainer::onUsedOnlyByKafkaConsumers);
+        service.setKafkaGroups(groupCoordinator);
         service.setOtherBrokerGroupQueuesLookup(dependencies.autoCreateGuard::placements);
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,
@@ -337,6 +344,7 @@ public final class LeaderWiring {
                 service.offsets(),
                 assignments(),
                 members(),
+                groupCoordinator,
                 new QueueLockTable(topicAccess, leadership, dependencies.timers, remotingGroupCoordinator.registry()),
                 new ProducerTopicCreator(topicResolver),
                 new RemotingDeadLetterWriter(
@@ -459,6 +467,9 @@ public final class LeaderWiring {
 
     private QueueAssignmentApi assignments() {
         return (context, request, completion) -> {
+            if (!request.leaving()) {
+                service.requireNoKafkaMembers(context, request.group(), request.topic());
+            }
             assignmentCoordinator.assign(context, request, completion);
             service.onSubscribed(request.group(), request.topic());
         };
@@ -554,7 +565,12 @@ public final class LeaderWiring {
         return transactionResolver;
     }
 
-    public QueueAssignmentCoordinator assignmentCoordinator() {
-        return assignmentCoordinator;
+    /** Lists the queues of the consumer group's pull consumers and Kafka members. */
+    public CompletableFuture<List<QueueAssignmentCoordinator.Assignment>> queueAssignments(String group) {
+        var kafka = groupCoordinator.assignments(group);
+        return assignmentCoordinator
+                .assignments(group)
+                .thenApply(pulling ->
+                        Stream.concat(pulling.stream(), kafka.stream()).toList());
     }
 }

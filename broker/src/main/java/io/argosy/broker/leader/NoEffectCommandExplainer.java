@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Explains why an operator command, such as an offset reset, would have no effect on consumers that track their own
- * offsets (pull consumers and all RocketMQ remoting consumers). Each explanation names an alternative that works. Valid
+ * offsets (pull, Kafka and RocketMQ remoting consumers). Each explanation names an alternative that works. Valid
  * on the leader; thread-safe. See docs/adr/0035.
  */
 public final class NoEffectCommandExplainer {
@@ -81,12 +81,25 @@ public final class NoEffectCommandExplainer {
         consumeModes.onConnected(user, group);
     }
 
+    void onUsedOnlyByKafkaConsumers(String user, String group) {
+        consumeModes.setKafka(user, group, true);
+        consumeModes.setBroadcastMode(user, group, false);
+    }
+
+    /** Returns whether the consumer group has Kafka members, or was last used by Kafka consumers. */
+    public boolean usesKafkaConsumers(String group) {
+        return consumeModes.isKafka(group) || clients.hasKafkaMembers(group);
+    }
+
     /** Replicates which consumer groups broadcast or have consumers, based on the clients connected now. */
     void replicateConsumeModes() {
         Set<String> remotingGroups = this.remotingGroups.names();
-        Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER));
+        Map<String, String> byOffset =
+                new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER && !library.isKafka()));
         remotingGroups.forEach(group -> this.remotingGroups.user(group).ifPresent(user -> byOffset.put(group, user)));
         consumeModes.replaceConnectedGroups(byOffset);
+        clients.usersByGroup((type, library) -> !library.isKafka())
+                .forEach((group, user) -> consumeModes.setKafka(user, group, false));
         clients.usersByGroup((type, library) -> type != PULL_CONSUMER || library.isArgosy())
                 .forEach((group, user) -> {
                     if (!remotingGroups.contains(group)) {
@@ -151,20 +164,36 @@ public final class NoEffectCommandExplainer {
         if (isBroadcast(group, connected)) {
             return Optional.of(explainLocalBroadcastOffsets(group));
         }
-        if (connected.isEmpty() && !commitsOffsets(group, topic, queueId)) {
+        if (connected.isEmpty() && !commitsOffsets(group, topic, queueId) && !consumeModes.isKafka(group)) {
             return explainConsumersStillReconnecting(group);
         }
-        return Optional.of("consumer group " + group + " has pull or RocketMQ remoting consumers, which would still"
+        String kind = usesKafkaConsumers(group) ? "Kafka" : "pull or RocketMQ remoting";
+        return Optional.of("consumer group " + group + " has " + kind + " consumers, which would still"
                 + " receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
                 + group + ' ' + topic.name() + " --queue " + queueId + " --to-offset " + (offset + 1) + "'");
     }
 
     /** Returns why the consumers would ignore a start position set with {@code --from}, if they would. */
     public Optional<String> explainIneffectiveStartPosition(String group) {
+        if (usesKafkaConsumers(group)) {
+            return Optional.of(explainIgnoredByKafka(group, "--from: set auto.offset.reset in the application"));
+        }
         return consumeModes.isBroadcast(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
                         + " setConsumeFromWhere() in the application" + staleBroadcastModeHint(group))
                 : Optional.empty();
+    }
+
+    /** Returns why a pause would not stop the consumers, if so. A Kafka fetch request names no consumer group. */
+    public Optional<String> explainIneffectivePause(String group) {
+        return usesKafkaConsumers(group)
+                ? Optional.of(explainIgnoredByKafka(group, "a pause: stop them, or call pause() in the application"))
+                : Optional.empty();
+    }
+
+    private static String explainIgnoredByKafka(String group, String settingAndAlternative) {
+        return "consumer group " + group + " has Kafka consumers, which ignore " + settingAndAlternative
+                + ". If the consumer group no longer uses Kafka clients, first start one of its new consumers";
     }
 
     private static String explainLocalBroadcastOffsets(String group) {
@@ -195,7 +224,9 @@ public final class NoEffectCommandExplainer {
     }
 
     private boolean isPullConsumer(ClientDescription client) {
-        return client.library().isArgosy() || kind(client.group(), client.clientId()) == Kind.PULL;
+        return client.library().isArgosy()
+                || client.library().isKafka()
+                || kind(client.group(), client.clientId()) == Kind.PULL;
     }
 
     private Kind kind(String group, String clientId) {

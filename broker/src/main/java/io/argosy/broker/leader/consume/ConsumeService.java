@@ -148,6 +148,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private volatile BiPredicate<String, String> readViaRemoting = (group, topic) -> false;
 
     private volatile RemotingPullCoordinator remotingPullCoordinator = RemotingPullCoordinator.NONE;
+    private volatile CoordinatedGroups kafkaGroups = CoordinatedGroups.NONE;
 
     private volatile Function<String, List<TopicQueues>> otherBrokerGroupQueuesLookup = topic -> List.of();
 
@@ -210,7 +211,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             term.sendBatchedReadIndexRequest();
             replicator.flush();
         });
-        leadership.onChange(() -> loop.execute(() -> term.onLeadershipChanged(leadership.view())));
+        leadership.onChange(() -> loop.execute(() -> {
+            term.onLeadershipChanged(leadership.view());
+            kafkaGroups.syncLeadership();
+        }));
         dependencies.liveness().onDeparted(clientId -> loop.execute(() -> releaseLeases(clientId)));
         dependencies.liveness().onDisconnected(clientId -> loop.execute(() -> term.onDisconnected(clientId)));
         dependencies.topics().onChange(change -> {
@@ -294,6 +298,23 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     RemotingPullCoordinator remotingPullCoordinator() {
         return remotingPullCoordinator;
+    }
+
+    public void setKafkaGroups(CoordinatedGroups coordinator) {
+        kafkaGroups = coordinator;
+    }
+
+    /** Rejects a consumer of another protocol while Kafka members of its consumer group read the topic. Thread-safe. */
+    public void requireNoKafkaMembers(Caller caller, String group, String topic) {
+        if (kafkaGroups.isConsuming(group, topic)) {
+            throw dependencies
+                    .topicAccess()
+                    .revokedPermission(caller, topic, group)
+                    .orElseGet(() -> new BrokerError(
+                            ErrorCode.FORBIDDEN,
+                            "consumer group " + group + " reads topic " + topic
+                                    + " with Kafka consumers: stop them first, or use another consumer group"));
+        }
     }
 
     boolean isReadViaRemoting(String group, String topic) {
@@ -449,7 +470,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     private void deleteOrRestoreGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> callback) {
         runAsLeader(callback, () -> {
-            if (term.hasWaiters(group)) {
+            if (term.hasWaiters(group) || kafkaGroups.isInUse(group)) {
                 callback.accept(retryLater("a consumer of group " + group + " is waiting for messages: stop it first"));
                 return;
             }
@@ -556,7 +577,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
             QueueProgress known = before.get(queueId);
             List<ProgressChange> changes;
-            if (known == null && !received) {
+            if ((known == null || known.resumeOffset().isEmpty()) && !received) {
                 changes = plan.changesForNeverReadQueue(!before.isEmpty());
             } else if (known != null && inOrder) {
                 changes = plan.changesForFifoQueue(known, nowMillis());
@@ -783,6 +804,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         term.consumerCrashTracker().evictDisconnected();
         term.markOldDeliveriesAsReceived();
         term.refreshBackoffs();
+        kafkaGroups.runMaintenance();
         loop.scheduleAt(loop.nanoTime() + MAINTENANCE_INTERVAL_NANOS, this::runPeriodicMaintenance);
     }
 

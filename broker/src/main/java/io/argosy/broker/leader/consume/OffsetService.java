@@ -29,6 +29,8 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
         GroupQueueKey queue = authorize(context, target);
         ConsumeValidator.validateOffset(offset);
+        consumeService.requireNoKafkaMembers(
+                context, queue.group(), target.queue().topic());
         RecreatedTopicOffsetGuard.ClientPosition reader = consumeService
                 .offsetGuard()
                 .clientPosition(context, topicOf(queue), queue.queueId(), target.usesRemotingProtocol());

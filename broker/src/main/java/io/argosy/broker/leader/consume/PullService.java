@@ -145,6 +145,9 @@ final class PullService implements PullByOffsetApi {
                     ? Optional.of(
                             consumeService.offsetGuard().clientPosition(context, topic, queueId, usesRemotingProtocol))
                     : Optional.empty();
+            if (clientPosition.isPresent()) {
+                consumeService.requireNoKafkaMembers(context, group, topic.name());
+            }
             this.messagesMax = Math.max(1, Math.min(request.messagesMax(), ReadLimits.MESSAGES_MAX));
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
                     request.waitMax(), context, consumeService.loop().nanoTime());

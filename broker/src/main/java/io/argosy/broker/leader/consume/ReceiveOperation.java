@@ -108,6 +108,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         this.group = access.authorizeGroup(context, request.source().group());
         this.topic = access.requireAuthorizedTopic(
                 context, Use.READ, request.source().topic());
+        consumeService.requireNoKafkaMembers(context, group, topic.name());
         this.filter = consumeService.dependencies().liveness().compile(request.filter());
         this.clientId = consumeService.leaseHolder(context);
         this.messagesMax = Math.max(1, Math.min(request.messagesMax(), RangeDelivery.RECEIVE_MESSAGES_MAX));

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
@@ -36,6 +37,9 @@ public final class ProgressReplicator {
     /** A change with an error text counts as this many changes, because the text can have up to 900 bytes. */
     private static final int FAILURE_TEXT_CHANGE_WEIGHT = 10;
 
+    /** This much metadata of an offset commit counts as one more change. */
+    private static final int METADATA_CHARS_PER_CHANGE = 30;
+
     private static final long SHARED_COMMIT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -44,6 +48,7 @@ public final class ProgressReplicator {
     private final InstantSource clock;
 
     private List<QueueChange> pendingChanges = new ArrayList<>();
+    private int pendingMetadataWeight;
     private Set<String> pendingGroups = new LinkedHashSet<>();
     private List<Consumer<Outcome<?>>> pendingListeners = new ArrayList<>();
     private Optional<InFlightEntry> inFlight = Optional.empty();
@@ -86,6 +91,7 @@ public final class ProgressReplicator {
     }
 
     private void add(GroupQueueKey queue, ProgressChange change) {
+        pendingMetadataWeight += metadataWeight(change);
         int last = pendingChanges.size() - 1;
         Optional<ProgressChange> joined =
                 last >= 0 && pendingChanges.get(last).queue().equals(queue)
@@ -132,7 +138,7 @@ public final class ProgressReplicator {
     }
 
     public boolean isOverloaded() {
-        return pendingChanges.size() >= ConsumeConfig.PENDING_UPDATES_MAX;
+        return pendingChanges.size() + pendingMetadataWeight >= ConsumeConfig.PENDING_UPDATES_MAX;
     }
 
     /**
@@ -147,6 +153,7 @@ public final class ProgressReplicator {
 
     /** Discards the unproposed changes after a loss of leadership. */
     void discardPending() {
+        pendingMetadataWeight = 0;
         pendingChanges = new ArrayList<>();
         pendingGroups = new LinkedHashSet<>();
         urgent = false;
@@ -194,6 +201,7 @@ public final class ProgressReplicator {
             changes = changes.subList(0, end);
             urgent = true;
         }
+        changes.forEach(proposed -> pendingMetadataWeight -= metadataWeight(proposed.change()));
         UpdateConsumerProgress command =
                 new UpdateConsumerProgress(clock.millis(), List.copyOf(pendingGroups), changes);
         pendingGroups = new LinkedHashSet<>();
@@ -205,12 +213,18 @@ public final class ProgressReplicator {
         send(entry);
     }
 
+    private static int metadataWeight(ProgressChange change) {
+        return change instanceof CommittedOffset commit ? commit.metadata().length() / METADATA_CHARS_PER_CHANGE : 0;
+    }
+
     private static int countChangesFittingOneEntry(List<QueueChange> changes) {
         int count = 0;
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
             boolean hasText = changes.get(count).change() instanceof ProgressChange.Leased leased
                     && !leased.lease().failure().isEmpty();
-            weight += hasText ? FAILURE_TEXT_CHANGE_WEIGHT : 1;
+            weight += hasText
+                    ? FAILURE_TEXT_CHANGE_WEIGHT
+                    : 1 + metadataWeight(changes.get(count).change());
         }
         return count;
     }

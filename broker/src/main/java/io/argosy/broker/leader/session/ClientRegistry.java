@@ -361,6 +361,57 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
+    /** Adds or updates a member of a Kafka consumer group. Every leader loads these from the log, so none is reported. */
+    public void putKafkaMember(String key, String group, String address, List<String> topics) {
+        TrackedClient client = getOrAdd(key);
+        if (renewKafkaMember(key)) {
+            client.library = ClientLibraryInfo.ofKafkaMember(address);
+            client.type = ClientKind.PULL_CONSUMER;
+            client.group = group;
+            client.replica = selfId;
+            onSubscriptions(
+                    key,
+                    topics.stream()
+                            .map(topic -> new TopicSubscription(topic, false, "*"))
+                            .toList());
+        }
+    }
+
+    /** Keeps a member from expiring, and returns whether it is tracked. */
+    public boolean renewKafkaMember(String key) {
+        TrackedClient client = clients.get(key);
+        if (client != null) {
+            client.lastSeenNanos = nanoClock.getAsLong();
+        }
+        return client != null;
+    }
+
+    /** @param how {@code NONE} if the member continues with another leader */
+    public void removeKafkaMember(String key, DepartureKind how) {
+        TrackedClient client = clients.remove(key);
+        if (client != null) {
+            if (how != DepartureKind.NONE) {
+                recordDeparture(key, client, how);
+            }
+            releaseClient(key, client);
+        }
+    }
+
+    public boolean hasKafkaMembers(String group) {
+        return clients.values().stream()
+                .anyMatch(client -> client.group.equals(group) && client.library.isKafka() && isAlive(client));
+    }
+
+    public GroupSubscriptions subscriptionsOfNonKafkaClients(String group) {
+        GroupSubscriptions found = new GroupSubscriptions();
+        for (TrackedClient client : clients.values()) {
+            if (client.group.equals(group) && !client.library.isKafka() && isAlive(client)) {
+                client.subscriptions.ifPresentOrElse(found::add, found::markIncomplete);
+            }
+        }
+        return found;
+    }
+
     /** Releases the resources of a client that was removed from the map. */
     private void releaseClient(String clientId, TrackedClient client) {
         keysByClientId.remove(ClientKey.clientId(clientId), clientId);

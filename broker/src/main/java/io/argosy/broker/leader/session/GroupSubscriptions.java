@@ -23,6 +23,11 @@ public final class GroupSubscriptions {
         incomplete = true;
     }
 
+    /** Returns whether there is no consumer. */
+    public boolean isEmpty() {
+        return topicLists.isEmpty() && !incomplete;
+    }
+
     /** Returns whether a consumer has subscribed to the topic. */
     public boolean subscribesTo(String topic) {
         return topicLists.stream().anyMatch(list -> list.filters().containsKey(topic));

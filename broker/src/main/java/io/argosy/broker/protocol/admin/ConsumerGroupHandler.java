@@ -4,6 +4,7 @@ import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.leader.share.QueueAssignmentCoordinator.Assignment;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -196,7 +197,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                                         .orElse(now)));
             }
         }
-        var assignments = dependencies.leader().assignmentCoordinator().assignments(request.getName());
+        var assignments = dependencies.leader().queueAssignments(request.getName());
         dependencies.consumeService().listOfflineFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
@@ -218,7 +219,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         });
     }
 
-    /** Names the topics whose priorities or times to live have no effect, because the group reads them by offset. */
+    /** Names the settings, priorities and times to live that have no effect, because the group reads by offset. */
     private List<String> warningsForOffsetConsumers(GroupView group, List<Assignment> assignments) {
         SortedSet<String> names =
                 new TreeSet<>(dependencies.leader().remotingGroups().topics(group.name()));
@@ -232,10 +233,22 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         }
         assignments.forEach(assignment -> names.add(assignment.topic()));
         List<String> warnings = new ArrayList<>();
+        boolean kafka = dependencies.leader().noEffectExplainer().usesKafkaConsumers(group.name());
+        ConsumerGroupSettings settings = groupTable().settings(group.name());
+        if (kafka
+                && settings.pause()
+                        .filter(pause -> pause.untilMillis() > clock.millis())
+                        .isPresent()) {
+            warnings.add("Kafka consumers ignore the pause; stop them, or call pause() in the application");
+        }
+        if (kafka && settings.start().isPresent()) {
+            warnings.add("Kafka consumers ignore --from; set auto.offset.reset in the application");
+        }
         names.stream()
                 .flatMap(name -> dependencies.topics().topic(name).stream())
                 .forEach(topic -> {
-                    String subject = "topic " + topic.name() + ": pull and remoting consumers ";
+                    String subject =
+                            "topic " + topic.name() + (kafka ? ": Kafka consumers " : ": pull and remoting consumers ");
                     if (topic.isPriority()) {
                         warnings.add(subject
                                 + "do not get urgent messages first; use a gRPC or Argosy push or simple consumer");

@@ -56,7 +56,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return;
         }
         ConsumerGroupSettings settings = toSettings(request);
-        if (call.rejectIfPreconditionFails(startPositionProblem(name, settings))) {
+        if (call.rejectIfPreconditionFails(noEffectProblem(name, settings))) {
             return;
         }
         // A consumer group that is created without settings gets the oldest possible modification time, 0. Across the
@@ -75,7 +75,17 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     }
 
     Optional<String> settingsProblem(ConfigureGroupRequest request) {
-        return validateRanges(request).or(() -> startPositionProblem(request.getName(), toSettings(request)));
+        return validateRanges(request).or(() -> noEffectProblem(request.getName(), toSettings(request)));
+    }
+
+    private Optional<String> noEffectProblem(String name, ConsumerGroupSettings wanted) {
+        Optional<Pause> current =
+                dependencies.state().consumerGroups().settings(name).pause();
+        return wanted.pause()
+                .filter(pause ->
+                        pause.untilMillis() > clock.millis() && !wanted.pause().equals(current))
+                .flatMap(pause -> dependencies.leader().noEffectExplainer().explainIneffectivePause(name))
+                .or(() -> startPositionProblem(name, wanted));
     }
 
     /** Returns why the start position cannot change. Empty on a follower, as only the leader knows consumers. */

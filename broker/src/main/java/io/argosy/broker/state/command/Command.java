@@ -109,7 +109,9 @@ public interface Command {
         /** Records that a salvage could not read log entries from a damaged backup. */
         LOST(36),
         /** Publishes Kafka record batches to queues of one topic. */
-        PUBLISH_RECORDS(37);
+        PUBLISH_RECORDS(37),
+        /** Stores the members of a Kafka consumer group and their assignments. */
+        STORE_GENERATION(38);
 
         private static final Kind[] VALUES = values();
 

@@ -8,6 +8,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A consumer group's progress in one queue. It also tracks which store rows hold that progress, and which of them
@@ -26,7 +27,17 @@ final class AppliedQueue {
     private final Set<Long> dirtyLeaseBlocks = new TreeSet<>();
     private long storedBaseOffset = -1;
 
-    AppliedQueue(StoredQueue key, QueueProgress progress) {
+    /** Whether the position comes from a commit with its own row. Clients choose its size, so it stays on disk. */
+    private boolean hasCommitRow;
+
+    private boolean commitRowStored;
+
+    /** The contents of that row, until they can be read from the store. */
+    private @Nullable CommittedOffset unwrittenCommit;
+
+    AppliedQueue(StoredQueue key, QueueProgress progress, boolean hasCommitRow) {
+        this.hasCommitRow = hasCommitRow;
+        this.commitRowStored = hasCommitRow;
         this.key = key;
         this.progress = progress;
         progress.leaseRanges()
@@ -35,7 +46,11 @@ final class AppliedQueue {
     }
 
     void apply(ProgressChange change) {
-        if (change instanceof ProgressChange.OffsetReset) {
+        if (!(change instanceof ProgressChange.Advanced)) {
+            unwrittenCommit = change instanceof CommittedOffset commit && commit.needsOwnRow() ? commit : null;
+            hasCommitRow = unwrittenCommit != null;
+        }
+        if (change instanceof ProgressChange.OffsetReset || change instanceof CommittedOffset) {
             dirtyAckChunks.addAll(storedAckChunks);
             dirtyLeaseBlocks.addAll(storedLeaseBlocks);
         }
@@ -56,6 +71,19 @@ final class AppliedQueue {
         }
     }
 
+    Optional<CommittedOffset> committedOffset(StateStore store) {
+        return Optional.ofNullable(unwrittenCommit)
+                .or(() -> hasCommitRow ? ConsumerProgressStore.loadCommit(store, key) : Optional.empty())
+                .or(() -> progress.resumeOffset().stream()
+                        .mapToObj(offset -> new CommittedOffset(offset, ""))
+                        .findAny());
+    }
+
+    /** Call this when the store has the batch that was passed to {@link #persist}. */
+    void onWritten() {
+        unwrittenCommit = null;
+    }
+
     private static void addRows(long first, long end, int size, Set<Long> rows) {
         for (long number = first / size; number * size < end; number++) {
             rows.add(number);
@@ -65,6 +93,12 @@ final class AppliedQueue {
     void persist(StateStore.Batch batch) {
         long base = progress.baseOffset();
         ConsumerProgressStore.putQueueHeader(batch, key, progress);
+        if (unwrittenCommit != null) {
+            ConsumerProgressStore.putCommit(batch, key, unwrittenCommit);
+        } else if (commitRowStored && !hasCommitRow) {
+            ConsumerProgressStore.deleteCommit(batch, key);
+        }
+        commitRowStored = hasCommitRow;
         long baseChunk = base / AckedOffsets.OFFSETS_PER_CHUNK;
         NavigableSet<Long> passed = storedAckChunks.headSet(baseChunk, false);
         if (passed.size() > SINGLE_KEY_DELETES_MAX) {

@@ -21,6 +21,7 @@ import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.proto.v1.GroupView;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -60,6 +61,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** By ID. Their progress is frozen, except that it is removed for a topic that is deleted permanently. */
     private final Map<Integer, Group> softDeletedGroups = new TreeMap<>();
 
+    private final GenerationStore generations = new GenerationStore();
+    private final StateStore store;
     private final IntPredicate topicExists;
     private final IntPredicate topicVisible;
     private final QueueOffsetRanges offsetRanges;
@@ -79,6 +82,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
     private final Set<AppliedQueue> dirtyQueues = new LinkedHashSet<>();
+    private final List<AppliedQueue> queuesWithUnwrittenCommits = new ArrayList<>();
     private final Set<Group> dirtyGroups = new LinkedHashSet<>();
     private final Set<Group> groupsWithDirtyFilters = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
@@ -108,6 +112,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             QueueOffsetRanges offsetRanges,
             DeletionCounts deletionCounts,
             Predicate<Feature> featureEnabled) {
+        this.store = store;
         this.featureEnabled = featureEnabled;
         this.topicExists = topicExists;
         this.topicVisible = topicVisible;
@@ -150,11 +155,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             ConsumerProgressStore.loadProgress(
                     store,
                     stored.groupId(),
-                    (queue, progress) -> group.queuesByTopicId
-                            .computeIfAbsent(queue.topicId(), topic -> new TreeMap<>())
-                            .put(queue.queueId(), new AppliedQueue(queue, progress)),
+                    queue -> group.queuesByTopicId
+                            .computeIfAbsent(queue.key.topicId(), topic -> new TreeMap<>())
+                            .put(queue.key.queueId(), queue),
                     group.filters::put);
         }
+        generations.load(store);
         deletionCounts.load(store);
         groups.forEach((name, group) ->
                 group.queuesByTopicId.keySet().forEach(id -> deletionCounts.loadConsumerGroup(name, id)));
@@ -181,7 +187,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 Command.Kind.DELETED_GROUP,
                 Command.Kind.FORGET_TOPIC,
                 Command.Kind.CONFIGURE_GROUP,
-                Command.Kind.KEEP_FILTERS);
+                Command.Kind.KEEP_FILTERS,
+                Command.Kind.STORE_GENERATION);
     }
 
     @Override
@@ -194,9 +201,34 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             case FORGET_TOPIC -> deleteTopicProgress(DeleteTopicProgress.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
             case KEEP_FILTERS -> storeFilters(StoreConsumerFilters.decode(payload));
+            case STORE_GENERATION -> {
+                return storeGeneration(StoreGeneration.decode(payload), entry.term(), entryTimeMillis);
+            }
             default -> apply(UpdateConsumerProgress.decode(payload), entryTimeMillis);
         }
         return NO_RESULT;
+    }
+
+    private synchronized boolean storeGeneration(StoreGeneration command, long entryTerm, long entryTimeMillis) {
+        if (command.term() != entryTerm) {
+            return false;
+        }
+        if (!groups.containsKey(command.group())) {
+            create(command.group(), entryTimeMillis);
+        }
+        Objects.requireNonNull(groups.get(command.group())).progressChangeCount++;
+        generations.put(command);
+        return true;
+    }
+
+    /** Returns the consumer group's Kafka members. They are deleted with it, and not restored. */
+    public synchronized GroupGeneration generation(String name) {
+        return generations.get(name);
+    }
+
+    /** Returns where a Kafka consumer resumes, whichever protocol has read the queue. May block on the state store. */
+    public synchronized Optional<CommittedOffset> committedOffset(GroupQueueKey queue) {
+        return findQueue(queue).flatMap(applied -> applied.committedOffset(store));
     }
 
     private synchronized void configure(ConfigureConsumerGroup command, long entryTimeMillis) {
@@ -437,6 +469,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (group == null) {
             return;
         }
+        generations.remove(command.name());
         minValidReceiptNonce = Math.max(minValidReceiptNonce, command.minValidReceiptNonce());
         group.queuesByTopicId.keySet().forEach(topicId -> deletionCounts.removeConsumerGroup(command.name(), topicId));
         if (command.restorableUntilMillis() == 0) {
@@ -606,7 +639,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         AppliedQueue queue = queues.get(ref.queueId());
         if (queue == null) {
-            queue = new AppliedQueue(new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress());
+            queue = new AppliedQueue(
+                    new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress(), false);
             queues.put(ref.queueId(), queue);
             queue.apply(change);
             deletionCounts.onStartOffsetSet(queue.key, queue.progress.firstUnreadOffset());
@@ -616,6 +650,19 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         group.progressChangeCount++;
         dirtyQueues.add(queue);
+        if (change instanceof CommittedOffset commit && commit.needsOwnRow()) {
+            queuesWithUnwrittenCommits.add(queue);
+        }
+    }
+
+    @Override
+    public void publishChanges() {
+        if (!queuesWithUnwrittenCommits.isEmpty()) {
+            synchronized (this) {
+                queuesWithUnwrittenCommits.forEach(AppliedQueue::onWritten);
+            }
+            queuesWithUnwrittenCommits.clear();
+        }
     }
 
     @Override
@@ -642,6 +689,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         removedTopics.clear();
         dirtyQueues.forEach(queue -> queue.persist(batch));
         deletionCounts.writeTo(batch);
+        generations.writeTo(batch);
         groupsWithDirtyFilters.forEach(group -> group.persistFilters(batch));
         groupsWithDirtyFilters.clear();
         dirtyGroups.clear();

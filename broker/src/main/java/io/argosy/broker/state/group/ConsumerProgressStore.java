@@ -14,11 +14,15 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Reads and writes consumer groups and their progress in the state store. Integers are big endian, so keys sort
@@ -39,6 +43,8 @@ import java.util.function.BiConsumer;
  *                                                                  version 3 (level 18): then {@link ExpiredCounts} (8, 8)
  * progress  groupId (4) topicId (4) queueId (4) 1 chunkNumber (8)  acked bitmap, 64 words: offsets above base only
  * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
+ * progress  groupId (4) topicId (4) queueId (4) 4                  a {@link CommittedOffset} that needs its own row (level 19):
+ *                                                                  version (1), offset (8), UTF-8 metadata
  * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link StoreConsumerFilters}
  * </pre>
  */
@@ -59,6 +65,7 @@ final class ConsumerProgressStore {
     private static final byte ACK_CHUNK_ROW = 1;
     private static final byte LEASES_ROW_TYPE = 2;
     private static final byte FILTERS_ROW_TYPE = 3;
+    private static final byte COMMIT_ROW_TYPE = 4;
     private static final int NO_QUEUE = -1;
     private static final int HEADER_ROW_KEY_BYTES = 13;
     private static final long NO_PULL_OFFSET = -1;
@@ -215,9 +222,10 @@ final class ConsumerProgressStore {
     static void loadProgress(
             StateStore store,
             int groupId,
-            BiConsumer<StoredQueue, QueueProgress> visitor,
+            Consumer<AppliedQueue> visitor,
             BiConsumer<Integer, List<RetainedFilter>> filters) {
         Map<StoredQueue, QueueProgress> loaded = new LinkedHashMap<>();
+        Set<StoredQueue> withCommitRow = new HashSet<>();
         store.scan(Family.PROGRESS, groupKey(groupId), groupKey(groupId + 1), (key, value) -> {
             ByteBuffer fields = ByteBuffer.wrap(key);
             StoredQueue queue = new StoredQueue(fields.getInt(), fields.getInt(), fields.getInt());
@@ -235,6 +243,8 @@ final class ConsumerProgressStore {
                 progress.acked().restoreBitmapChunk(fields.getLong(), words);
             } else if (part == LEASES_ROW_TYPE) {
                 decodeLeases(value, progress);
+            } else if (part == COMMIT_ROW_TYPE) {
+                withCommitRow.add(queue);
             } else {
                 throw new IllegalStateException("progress key with part " + part + " of " + queue);
             }
@@ -242,7 +252,7 @@ final class ConsumerProgressStore {
         });
         loaded.forEach((queue, progress) -> {
             progress.onRestored();
-            visitor.accept(queue, progress);
+            visitor.accept(new AppliedQueue(queue, progress, withCommitRow.contains(queue)));
         });
     }
 
@@ -262,6 +272,30 @@ final class ConsumerProgressStore {
             value.putLong(expired.deadLettered()).putLong(expired.discarded());
         }
         batch.put(Family.PROGRESS, key(queue, HEADER_ROW_TYPE).array(), value.array());
+    }
+
+    static void putCommit(StateStore.Batch batch, StoredQueue queue, CommittedOffset commit) {
+        byte[] metadata = commit.metadata().getBytes(StandardCharsets.UTF_8);
+        ByteBuffer value = ByteBuffer.allocate(9 + metadata.length)
+                .put(VERSION)
+                .putLong(commit.offset())
+                .put(metadata);
+        batch.put(Family.PROGRESS, key(queue, COMMIT_ROW_TYPE).array(), value.array());
+    }
+
+    static void deleteCommit(StateStore.Batch batch, StoredQueue queue) {
+        batch.delete(Family.PROGRESS, key(queue, COMMIT_ROW_TYPE).array());
+    }
+
+    static Optional<CommittedOffset> loadCommit(StateStore store, StoredQueue queue) {
+        return store.get(Family.PROGRESS, key(queue, COMMIT_ROW_TYPE).array())
+                .map(ByteBuffer::wrap)
+                .map(value -> {
+                    requireVersion(value.get());
+                    return new CommittedOffset(
+                            value.getLong(),
+                            StandardCharsets.UTF_8.decode(value).toString());
+                });
     }
 
     static void putAckChunk(StateStore.Batch batch, StoredQueue queue, long number, long[] words) {

@@ -6,7 +6,15 @@ import java.util.Optional;
  * A change of one consumer group's progress in one queue. The leader decides each change, and every replica applies it
  * unconditionally, so the leader, followers and log replay reach the same state (R59).
  */
-public sealed interface ProgressChange {
+public sealed interface ProgressChange
+        permits ProgressChange.Opened,
+                ProgressChange.Leased,
+                ProgressChange.Acked,
+                ProgressChange.Advanced,
+                ProgressChange.OffsetReset,
+                ProgressChange.Skipped,
+                ProgressChange.PullCommitted,
+                CommittedOffset {
 
     void applyTo(QueueProgress progress);
 

@@ -34,6 +34,7 @@ import java.util.Optional;
  *   8 skipped               offset
  *   9 nacked                as leased, then failure (index); from feature level 8 on
  *  10 discarded as expired  as acked; from feature level 18 on
+ *  11 Kafka commit          offset, metadata (varint length, UTF-8); from feature level 19 on
  * </pre>
  *
  * @param groups the consumer group names, including at least those that the changes refer to
@@ -54,6 +55,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
     private static final int OP_SKIP = 8;
     private static final int OP_NACK = 9;
     private static final int OP_DISCARD_EXPIRED = 10;
+    private static final int OP_KAFKA_COMMIT = 11;
 
     public UpdateConsumerProgress {
         groups = List.copyOf(groups);
@@ -182,6 +184,10 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             } else if (change instanceof ProgressChange.Skipped skipped) {
                 out.write((byte) OP_SKIP);
                 out.writeUInt64NoTag(skipped.offset());
+            } else if (change instanceof CommittedOffset committed) {
+                out.write((byte) OP_KAFKA_COMMIT);
+                out.writeUInt64NoTag(committed.offset());
+                out.writeStringNoTag(committed.metadata());
             } else {
                 throw new AssertionError(change);
             }
@@ -238,6 +244,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                     new ProgressChange.Acked(in.readUInt64(), in.readUInt32(), type == OP_DISCARD_EXPIRED);
                 case OP_ADVANCE -> new ProgressChange.Advanced(in.readUInt64());
                 case OP_PULL_COMMIT -> new ProgressChange.PullCommitted(in.readUInt64());
+                case OP_KAFKA_COMMIT -> new CommittedOffset(in.readUInt64(), in.readString());
                 case OP_RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
                 case OP_SKIP -> new ProgressChange.Skipped(in.readUInt64());
                 default -> throw new IllegalArgumentException("unknown change of progress " + type);

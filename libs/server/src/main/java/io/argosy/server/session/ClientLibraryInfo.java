@@ -21,6 +21,8 @@ public record ClientLibraryInfo(String language, String version, String address,
     /** The maximum length of each stored value, because clients can send arbitrary text. */
     private static final int CHARACTERS_MAX = 100;
 
+    private static final String KAFKA = "kafka";
+
     /**
      * Extracts a client's language, version and address from one of its calls.
      *
@@ -37,6 +39,15 @@ public record ClientLibraryInfo(String language, String version, String address,
                 truncate(version),
                 address,
                 truncate(namespace));
+    }
+
+    /** Describes a member of a Kafka consumer group. */
+    public static ClientLibraryInfo ofKafkaMember(String address) {
+        return new ClientLibraryInfo("", KAFKA, address, "");
+    }
+
+    public boolean isKafka() {
+        return version.equals(KAFKA);
     }
 
     public boolean isArgosy() {

@@ -38,6 +38,7 @@ import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
+import io.argosy.broker.state.group.StoreGeneration;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.queue.MessageEntry;
@@ -328,6 +329,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     String group = DeleteConsumerGroup.decode(payload).name();
                     body.put("consumerGroup", group);
                     yield group;
+                }
+                case STORE_GENERATION -> {
+                    StoreGeneration stored = StoreGeneration.decode(payload);
+                    yield "group=" + stored.group() + " generation="
+                            + stored.generation().number() + " phase="
+                            + stored.generation().phase() + " members="
+                            + stored.generation().members().size();
                 }
                 case RECORD_CONSUMERS ->
                     UpdateConsumerMetadata.decode(payload).changes().size() + " consumer records";

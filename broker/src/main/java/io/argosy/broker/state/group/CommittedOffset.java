@@ -1,0 +1,28 @@
+package io.argosy.broker.state.group;
+
+/**
+ * The offset commit of a Kafka consumer. It also moves the position of consumers that acknowledge single messages, so
+ * that a consumer group can change its protocol. Needs feature level 19.
+ *
+ * @param offset negative if the consumer withdraws its commit, which leaves the lag unchanged
+ * @param metadata any text that the consumer wants to get back with the offset
+ */
+public record CommittedOffset(long offset, String metadata) implements ProgressChange {
+    @Override
+    public void applyTo(QueueProgress progress) {
+        if (offset < 0) {
+            return;
+        }
+        progress.commitPullOffset(offset);
+        if (offset < progress.baseOffset()) {
+            progress.seek(offset, 0);
+        } else if (progress.hasStartOffset()) {
+            progress.advanceBaseOffset(offset);
+        }
+    }
+
+    /** Returns whether the commit has information that {@link QueueProgress} does not keep. */
+    boolean needsOwnRow() {
+        return offset < 0 || !metadata.isEmpty();
+    }
+}

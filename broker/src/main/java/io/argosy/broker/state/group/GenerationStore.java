@@ -1,0 +1,54 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The latest generation of each Kafka consumer group. A row in {@link Family#META} has the key {@code generation:} and
+ * the consumer group's name, and the {@link StoreGeneration} command as its value. The lock of the
+ * {@link ConsumerGroupTable} guards this object.
+ */
+final class GenerationStore {
+    private static final byte[] KEYS_END = "generation;".getBytes(StandardCharsets.UTF_8);
+
+    private final Map<String, GroupGeneration> generations = new HashMap<>();
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
+
+    void load(StateStore store) {
+        generations.clear();
+        writes.clear();
+        store.scan(Family.META, key(""), KEYS_END, (key, value) -> {
+            StoreGeneration command = StoreGeneration.decode(ByteBuffer.wrap(value));
+            generations.put(command.group(), command.generation());
+            return true;
+        });
+    }
+
+    GroupGeneration get(String group) {
+        return generations.getOrDefault(group, GroupGeneration.NONE);
+    }
+
+    void put(StoreGeneration command) {
+        generations.put(command.group(), command.generation());
+        writes.put(key(command.group()), command.encode().array());
+    }
+
+    void remove(String group) {
+        if (generations.remove(group) != null) {
+            writes.delete(key(group));
+        }
+    }
+
+    void writeTo(StateStore.Batch batch) {
+        writes.drainTo(batch);
+    }
+
+    private static byte[] key(String group) {
+        return ("generation:" + group).getBytes(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,111 @@
+package io.argosy.broker.state.group;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The members of a Kafka consumer group, as a new leader needs them to continue without a rebalance. The components are
+ * encoded in order: a number as a varint, a text or bytes after a varint length, and a list after a varint count.
+ *
+ * @param protocolType the kind of application, such as {@code consumer} or {@code connect}
+ * @param protocol the assignment strategy that the members have chosen
+ * @param assignorId the member that computes the assignments
+ */
+public record GroupGeneration(
+        int number, Phase phase, String protocolType, String protocol, String assignorId, List<Member> members) {
+    public static final GroupGeneration NONE = new GroupGeneration(0, Phase.STABLE, "", "", "", List.of());
+
+    /** The progress of a rebalance. */
+    public enum Phase {
+        STABLE,
+        JOINING,
+        ASSIGNING;
+
+        /** The index is the stored code. */
+        private static final List<Phase> BY_CODE = List.of(STABLE, JOINING, ASSIGNING);
+    }
+
+    /** An assignment strategy that a member supports, with the member's input for it. */
+    public record Protocol(String name, ByteString metadata) {}
+
+    /** @param instanceId empty unless the member is static */
+    public record Member(String id, String instanceId, Profile profile, ByteString assignment) {}
+
+    /**
+     * The details of a member's latest join request.
+     *
+     * @param topics the subscribed topics that the user may read
+     */
+    public record Profile(
+            String user,
+            String clientName,
+            String address,
+            int sessionTimeoutMillis,
+            int rebalanceTimeoutMillis,
+            List<Protocol> protocols,
+            List<String> topics) {}
+
+    void writeTo(CodedOutputStream out) throws IOException {
+        out.writeUInt32NoTag(number);
+        out.writeUInt32NoTag(Phase.BY_CODE.indexOf(phase));
+        writeTexts(out, List.of(protocolType, protocol, assignorId));
+        out.writeUInt32NoTag(members.size());
+        for (Member member : members) {
+            Profile profile = member.profile;
+            writeTexts(out, List.of(member.id, member.instanceId, profile.user, profile.clientName, profile.address));
+            out.writeUInt32NoTag(profile.sessionTimeoutMillis);
+            out.writeUInt32NoTag(profile.rebalanceTimeoutMillis);
+            out.writeUInt32NoTag(profile.protocols.size());
+            for (Protocol supported : profile.protocols) {
+                out.writeStringNoTag(supported.name);
+                out.writeBytesNoTag(supported.metadata);
+            }
+            out.writeUInt32NoTag(profile.topics.size());
+            writeTexts(out, profile.topics);
+            out.writeBytesNoTag(member.assignment);
+        }
+    }
+
+    private static void writeTexts(CodedOutputStream out, List<String> texts) throws IOException {
+        for (String text : texts) {
+            out.writeStringNoTag(text);
+        }
+    }
+
+    static GroupGeneration readFrom(CodedInputStream in) throws IOException {
+        return new GroupGeneration(
+                in.readUInt32(),
+                Phase.BY_CODE.get(in.readUInt32()),
+                in.readString(),
+                in.readString(),
+                in.readString(),
+                readList(in, () -> new Member(in.readString(), in.readString(), readProfile(in), in.readBytes())));
+    }
+
+    private static Profile readProfile(CodedInputStream in) throws IOException {
+        return new Profile(
+                in.readString(),
+                in.readString(),
+                in.readString(),
+                in.readUInt32(),
+                in.readUInt32(),
+                readList(in, () -> new Protocol(in.readString(), in.readBytes())),
+                readList(in, in::readString));
+    }
+
+    private interface ElementReader<T> {
+        T read() throws IOException;
+    }
+
+    private static <T> List<T> readList(CodedInputStream in, ElementReader<T> reader) throws IOException {
+        List<T> elements = new ArrayList<>();
+        for (int left = in.readUInt32(); left > 0; left--) {
+            elements.add(reader.read());
+        }
+        return List.copyOf(elements);
+    }
+}
