@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGeneratorFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -171,7 +172,8 @@ final class ReplicaWiring {
                         backup.environment,
                         context.clock,
                         () -> context.clock.isComparedWithPeers() || hasAtMostOneVoter(node.status()),
-                        context.nanoClock),
+                        context.nanoClock,
+                        () -> ThreadLocalRandom.current().nextLong()),
                 lifecycle);
         leader.clients().setPushConsumerDisconnectTimeout(config.disconnectTimeout());
         return leader;

@@ -22,10 +22,14 @@ public final class BatchWrites {
     }
 
     public static void publish(BatchPublisher.Writer writer, byte[] batch, Consumer<Outcome<Long>> listener) {
-        writer.publish(batch, 0, batch.length, new Completion<>() {
+        writer.publish(batch, 0, batch.length, completion(listener));
+    }
+
+    public static <R> Completion<R> completion(Consumer<Outcome<R>> listener) {
+        return new Completion<>() {
             @Override
-            public void complete(Long offset) {
-                listener.accept(new Outcome.Done<>(offset));
+            public void complete(R result) {
+                listener.accept(new Outcome.Done<>(result));
             }
 
             @Override
@@ -50,6 +54,6 @@ public final class BatchWrites {
 
             @Override
             public void onCancel(Runnable action) {}
-        });
+        };
     }
 }

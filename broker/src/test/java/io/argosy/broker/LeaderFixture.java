@@ -11,6 +11,7 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
+import io.argosy.broker.leader.publish.RecordBatchProposer;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.retention.LogCapacity;
@@ -55,6 +56,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
@@ -85,6 +87,7 @@ public final class LeaderFixture {
     public AutoCreate autoCreate = AutoCreate.DEFAULT;
 
     public WriteGate gate = OPEN_WRITE_GATE;
+    private final Random random = new Random(1);
     private Optional<SendHandler> sendHandler = Optional.empty();
     public String language = "JAVA";
     public String userAgent = "grpc-java-netty/1.0";
@@ -236,6 +239,16 @@ public final class LeaderFixture {
                 features,
                 new DelayedMessageAdmission("g1", features, pendingTable, () -> true, any -> Optional.empty()),
                 clock);
+    }
+
+    public RecordBatchProposer recordBatchPublisher() {
+        return new RecordBatchProposer(
+                proposer,
+                topicResolver(proposer, topics, autoCreate, gate(), clock),
+                queues,
+                features,
+                clock,
+                random::nextLong);
     }
 
     /** Everything that can be read from the queue. */

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Random;
 import java.util.function.LongSupplier;
 
 /** The state and leader layers of a single replica at the newest feature level, without protocol handlers. */
@@ -71,7 +72,8 @@ public final class SingleNodeLeader implements AutoCloseable {
                                 .environment,
                         InstantSource.system(),
                         () -> true,
-                        nanoClock),
+                        nanoClock,
+                        new Random(1)::nextLong),
                 lifecycle);
     }
 

@@ -4,6 +4,7 @@ package io.argosy.broker.api;
 public record MessagingApi(
         Publisher publisher,
         BatchPublisher batchPublisher,
+        RecordBatchPublisher recordBatchPublisher,
         AtomicPublisher atomicPublisher,
         DelayedRecallApi delayedMessages,
         EndTransactionApi transactions,

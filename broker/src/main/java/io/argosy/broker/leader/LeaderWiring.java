@@ -25,6 +25,7 @@ import io.argosy.broker.leader.publish.AtomicSendPublisher;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
+import io.argosy.broker.leader.publish.RecordBatchProposer;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.remoting.ProducerTopicCreator;
 import io.argosy.broker.leader.remoting.QueueLockTable;
@@ -102,6 +103,7 @@ public final class LeaderWiring {
      * @param featureLevelHold an upper limit on the feature level that this replica advertises
      * @param clockSkewChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
      *     wrong clock would have been detected
+     * @param randomLongs fast and thread-safe, but not suitable for secrets
      */
     public record Dependencies(
             String group,
@@ -122,7 +124,8 @@ public final class LeaderWiring {
             BackupEnvironment backup,
             InstantSource clock,
             BooleanSupplier clockSkewChecked,
-            LongSupplier nanoClock) {}
+            LongSupplier nanoClock,
+            LongSupplier randomLongs) {}
 
     private final Dependencies dependencies;
     private final CommandProposer proposer;
@@ -336,6 +339,8 @@ public final class LeaderWiring {
         api = new MessagingApi(
                 new MessagePublisher(proposer, topicResolver, delays, clock),
                 new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
+                new RecordBatchProposer(
+                        proposer, topicResolver, state.queues(), state.features(), clock, dependencies.randomLongs),
                 new AtomicSendPublisher(proposer, topicResolver, state.features(), service.ackClaimer(), clock),
                 new DelayedMessageRecaller(proposer, topicAccess, delays, clock),
                 new EndTransactionProcessor(transactionResolver, topicAccess),

@@ -11,6 +11,7 @@ import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.RecordBatchApplier;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.restore.RestoreApplier;
 import io.argosy.broker.state.saved.SavedMessageTable;
@@ -83,6 +84,7 @@ public record ReplicatedState(
                         queues,
                         publishApplier,
                         compact,
+                        new RecordBatchApplier(store, topics, queues, features, compact.storedMessageCounters()),
                         progress,
                         enqueueApplier,
                         pendingTable,

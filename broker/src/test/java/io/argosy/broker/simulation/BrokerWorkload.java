@@ -22,6 +22,7 @@ import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
@@ -39,6 +40,7 @@ import io.argosy.broker.state.group.DeleteTopicProgress;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicView;
@@ -203,6 +205,9 @@ final class BrokerWorkload implements Workload {
         }
         if (random.nextBoolean()) {
             ByteBuffer compact = compactBatch(operation, payloadBytesMax, random);
+            if (operation % 8 == 2) {
+                return recordBatches(operation, CompactBatch.of(compact).topicId());
+            }
             return operation % 4 == 1
                     ? multiQueueBatch(operation, CompactBatch.of(compact).topicId())
                     : compact;
@@ -416,6 +421,15 @@ final class BrokerWorkload implements Workload {
                 .map(batch -> CompactBatch.of(CompactBatches.command(batch, operation, topicId)))
                 .toList();
         return new PublishMultiQueue(operation, batches).encode();
+    }
+
+    private static ByteBuffer recordBatches(long operation, int topicId) {
+        SplittableRandom random = new SplittableRandom(operation);
+        return PublishRecords.encodeAll(Stream.generate(() -> TestRecordBatch.of("a", "b")
+                        .producer(random.nextInt(-1, 2), random.nextInt(2), 2 * random.nextInt(2)))
+                .limit(1 + random.nextInt(4))
+                .map(batch -> new PublishRecords(operation, topicId, random.nextInt(3), 0, operation, batch.build()))
+                .toList());
     }
 
     @Override

@@ -60,7 +60,7 @@ public record CompactBatchPublisher(
     private static final int COMBINED_ENTRY_BATCHES_MIN = 16;
 
     /** The maximum size, compressed and uncompressed, of a batch that may share a log entry with other queues. */
-    private static final int COMBINABLE_BATCH_BYTES_MAX = 8 << 10;
+    static final int COMBINABLE_BATCH_BYTES_MAX = 8 << 10;
 
     /**
      * The maximum total size of the batches that are combined into one Raft log entry.
@@ -69,7 +69,7 @@ public record CompactBatchPublisher(
      * read takes about this many bytes from disk anyway. The limit also keeps an entry below 65,536 messages, because
      * every message body has at least one byte.
      */
-    private static final int COMBINED_ENTRY_BYTES_MAX = 32 << 10;
+    static final int COMBINED_ENTRY_BYTES_MAX = 32 << 10;
 
     /** Publishes a batch in a log entry of its own. */
     private void publish(

@@ -98,15 +98,21 @@ public final class PublishTopicResolver {
 
     /** Returns the topic if it exists and currently accepts messages from the caller; otherwise empty. */
     Optional<TopicView> writableTopic(Caller caller, String name) {
+        return resolveExisting(caller, name) instanceof Outcome.Done<TopicView> found
+                ? Optional.of(found.result())
+                : Optional.empty();
+    }
+
+    /** Like {@link #resolve}, but creates no topic. */
+    Outcome<TopicView> resolveExisting(Caller caller, String name) {
         lookups.increment();
+        Optional<String> closed = gate.rejectionReason();
         try {
-            return gate.rejectionReason().isPresent()
-                    ? Optional.empty()
-                    : topicAccess
-                            .findAuthorizedTopic(caller, Use.WRITE, name)
-                            .filter(topic -> checkWritable(topic).isDone());
+            return closed.isPresent()
+                    ? new Outcome.Busy<>(closed.get())
+                    : checkWritable(topicAccess.requireAuthorizedTopic(caller, Use.WRITE, name));
         } catch (BrokerError rejection) {
-            return Optional.empty();
+            return new Outcome.Rejected<>(rejection);
         }
     }
 

@@ -117,7 +117,8 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         simulation.backup().environmentOf(this),
                         clock,
                         clock::isComparedWithPeers,
-                        this::nanoTime),
+                        this::nanoTime,
+                        random::nextLong),
                 lifecycle);
         this.rpcMethods = LeaderMethodTable.of(leader.api(), "g1", clock);
         log.start(state.machine(), firstIndex);

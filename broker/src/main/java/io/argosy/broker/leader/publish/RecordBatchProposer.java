@@ -1,0 +1,181 @@
+package io.argosy.broker.leader.publish;
+
+import static io.argosy.broker.leader.publish.CompactBatchPublisher.COMBINABLE_BATCH_BYTES_MAX;
+import static io.argosy.broker.leader.publish.CompactBatchPublisher.COMBINED_ENTRY_BYTES_MAX;
+import static io.argosy.broker.leader.publish.MessageValidator.BODY_BYTES_MAX;
+import static io.argosy.server.listener.ClientListenerFactory.REQUEST_BYTES_MAX;
+
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.RecordBatchPublisher;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.queue.RecordBatchApplier.Outcomes;
+import io.argosy.broker.state.records.InvalidBatchException;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordBatchValidator;
+import io.argosy.broker.state.topic.TopicView;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Publishes Kafka record batches on the leader. It validates each batch and proposes its bytes to the Raft log. It knows
+ * nothing about sequence numbers: only the applier decides about them, so a failover changes no decision. Thread-safe.
+ */
+public record RecordBatchProposer(
+        CommandProposer proposer,
+        PublishTopicResolver topics,
+        QueueOffsetRanges queues,
+        FeatureLevel features,
+        InstantSource clock,
+        LongSupplier randomLongs)
+        implements RecordBatchPublisher {
+    private static final long DECOMPRESSED_REQUEST_BYTES_MAX = 64 << 20;
+
+    @Override
+    public Writer openWriter(Caller caller, long decompressedBytesAllowed) {
+        return new RequestWriter(caller, Math.min(decompressedBytesAllowed, DECOMPRESSED_REQUEST_BYTES_MAX));
+    }
+
+    private record Waiter(int queueId, Completion<Result> completion) {}
+
+    /** Combines consecutive small batches of one topic into one log entry (ADR 40). */
+    private final class RequestWriter implements Writer {
+        private final Caller caller;
+        private final long userHash;
+        private final long timestampMillis = clock.millis();
+        private final RecordBatchValidator validator;
+
+        private String topicName = "";
+        private Optional<Outcome<TopicView>> topic = Optional.empty();
+
+        private final List<PublishRecords> parts = new ArrayList<>();
+        private final List<Waiter> waiters = new ArrayList<>();
+        private long bufferedBytes;
+
+        RequestWriter(Caller caller, long decompressedBytesMax) {
+            this.caller = caller;
+            this.userHash = PublishRecords.hashOfUser(caller.identity().user());
+            this.validator =
+                    new RecordBatchValidator(REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis, decompressedBytesMax);
+        }
+
+        @Override
+        public void publish(QueueName queue, ByteBuffer batch, Completion<Result> completion) {
+            if (topic.isEmpty() || !topicName.equals(queue.topic())) {
+                flush();
+                topicName = queue.topic();
+                topic = Optional.of(resolve(caller, topicName));
+            }
+            if (!(topic.get() instanceof Outcome.Done<TopicView> found)) {
+                topic.get().failRequest(completion);
+            } else if (found.result().hasQueue(queue.queueId())) {
+                add(found.result().topicId(), batch, new Waiter(queue.queueId(), completion));
+            } else {
+                completion.reject(ErrorCode.TOPIC_NOT_FOUND, "topic " + topicName + " has no queue " + queue.queueId());
+            }
+        }
+
+        private void add(int topicId, ByteBuffer bytes, Waiter waiter) {
+            long decompressedBefore = decompressedBytes();
+            RecordBatch batch;
+            try {
+                batch = validator.validate(bytes);
+            } catch (InvalidBatchException e) {
+                waiter.completion.reject(errorCodeOf(e), e.text());
+                return;
+            }
+            var part = new PublishRecords(
+                    timestampMillis, topicId, waiter.queueId, userHash, randomLongs.getAsLong(), batch);
+            // Counting the decompressed size also limits the number of records in a combined entry.
+            long partBytes = Math.max(part.sizeBytes(), decompressedBytes() - decompressedBefore);
+            boolean alone = partBytes > COMBINABLE_BATCH_BYTES_MAX;
+            if (alone || bufferedBytes + partBytes > COMBINED_ENTRY_BYTES_MAX) {
+                flush();
+            }
+            parts.add(part);
+            waiters.add(waiter);
+            bufferedBytes += partBytes;
+            if (alone) {
+                flush();
+            }
+        }
+
+        @Override
+        public void flush() {
+            if (!parts.isEmpty()) {
+                propose(parts.get(0).topicId(), PublishRecords.encodeAll(parts), List.copyOf(waiters));
+                parts.clear();
+                waiters.clear();
+                bufferedBytes = 0;
+            }
+        }
+
+        @Override
+        public long decompressedBytes() {
+            return validator.decompressedBytes();
+        }
+    }
+
+    private Outcome<TopicView> resolve(Caller caller, String name) {
+        Optional<String> disabled = features.disabledReason(Feature.KAFKA_PROTOCOL);
+        if (disabled.isPresent()) {
+            return new Outcome.Busy<>(disabled.get());
+        }
+        Outcome<TopicView> found = topics.resolveExisting(caller, name);
+        if (found instanceof Outcome.Rejected<TopicView> rejected
+                && proposer.fence().mode().isFenced()) {
+            // A hand-over can be canceled, and a producer discards a batch that gets a permanent error.
+            return new Outcome.Busy<>(rejected.reason().text());
+        }
+        return found.then(topic -> MessageValidator.typeMismatch(TopicType.NORMAL, topic)
+                .<Outcome<TopicView>>map(Outcome.Rejected::new)
+                .orElse(found));
+    }
+
+    private void propose(int topicId, ByteBuffer payload, List<Waiter> waiters) {
+        Consumer<Outcome<List<Result>>> respond = topics.gate()
+                .withThrottling(topicId, payload.remaining(), outcome -> {
+                    for (int i = 0; i < waiters.size(); i++) {
+                        if (outcome instanceof Outcome.Done<List<Result>> done) {
+                            waiters.get(i).completion.complete(done.result().get(i));
+                        } else {
+                            outcome.failRequest(waiters.get(i).completion);
+                        }
+                    }
+                });
+        proposer.propose(
+                payload,
+                Outcomes.class,
+                outcome -> respond.accept(outcome.then(applied -> {
+                    List<Result> results = new ArrayList<>(waiters.size());
+                    for (int i = 0; i < waiters.size(); i++) {
+                        results.add(
+                                new Result(applied.parts().get(i), queues.minOffset(topicId, waiters.get(i).queueId)));
+                    }
+                    return new Outcome.Done<>(results);
+                })));
+    }
+
+    private static ErrorCode errorCodeOf(InvalidBatchException invalid) {
+        return switch (invalid.problem()) {
+            case CORRUPT -> ErrorCode.MESSAGE_CORRUPTED;
+            case INVALID -> ErrorCode.BAD_REQUEST;
+            case TOO_LARGE -> ErrorCode.PAYLOAD_TOO_LARGE;
+            case TIMESTAMP -> ErrorCode.ILLEGAL_DELIVERY_TIME;
+            case REQUEST_LIMIT -> ErrorCode.TOO_MANY_REQUESTS;
+        };
+    }
+}
