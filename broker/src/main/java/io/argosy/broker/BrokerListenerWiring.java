@@ -4,11 +4,14 @@ import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.core.LeadershipTracker;
+import io.argosy.broker.leader.metadata.ClusterMetadataService;
+import io.argosy.broker.leader.metadata.TopicPinner;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.protocol.admin.AdminDependencies;
 import io.argosy.broker.protocol.admin.AdminListener;
+import io.argosy.broker.protocol.admin.AuditRecorder;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.protocol.kafka.KafkaHandlerWiring;
@@ -176,6 +179,7 @@ final class BrokerListenerWiring {
                 replica.context.self,
                 leader.api(),
                 lifecycle.add("batch reader", batchReader),
+                clusterMetadata(ownRoutes),
                 state.topics(),
                 state.features(),
                 replica.metrics,
@@ -191,6 +195,22 @@ final class BrokerListenerWiring {
                 replica.clientLimits,
                 replica.timers,
                 replica.context.clock);
+    }
+
+    private ClusterMetadataService clusterMetadata(BrokerRoutes ownRoutes) {
+        return new ClusterMetadataService(new ClusterMetadataService.Dependencies(
+                () -> ownRoutes.allBrokerGroups().get(0),
+                ownRoutes.groupUuid(),
+                topic -> !replica.otherGroupRoutes.placements(topic).isEmpty(),
+                leader.leadership(),
+                id -> id.equals(replica.context.self)
+                        ? leader.metadata()
+                        : admin.join().metadataLeader(id),
+                replica.state.topics(),
+                replica.state.features(),
+                replica.authorizer,
+                new TopicPinner(leader.proposer(), AuditRecorder::logEvent, replica.timers, replica.context.clock),
+                replica.timers));
     }
 
     /** Creates the lookups in the log and the state that only the remoting protocol needs. */

@@ -73,6 +73,7 @@ public final class BrokerFixtures {
                 RetentionGracePeriod.NONE,
                 0,
                 0,
-                MessagePolicy.NONE);
+                MessagePolicy.NONE,
+                /* pinned= */ false);
     }
 }

@@ -299,6 +299,7 @@ class RpcAuthorizationMatrixTest {
                 .addWithEmptyRequest("DescribeLeft", "Diagnostics", "SealSecret", "ListChanges");
         new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
                 .addWithEmptyRequest("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
+                .addWithEmptyRequest("ConfirmLeader", "AutoCreateTopics")
                 .addWithEmptyRequest("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
                 .addWithEmptyRequest("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures");
         return rows;

@@ -21,6 +21,8 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.metadata.LocalMetadataLeader;
+import io.argosy.broker.leader.metadata.MetadataLeader;
 import io.argosy.broker.leader.publish.AtomicSendPublisher;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
@@ -435,6 +437,10 @@ public final class LeaderWiring {
 
     public MessagingApi api() {
         return api;
+    }
+
+    public MetadataLeader metadata() {
+        return new LocalMetadataLeader(dependencies.node, leadership, state().topics(), topicResolver);
     }
 
     public ReplicatedState state() {

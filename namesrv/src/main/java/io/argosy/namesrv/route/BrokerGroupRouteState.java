@@ -6,7 +6,7 @@ import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.proto.v1.TopicRoute;
-import io.argosy.proto.v2.MessageType;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -181,8 +181,8 @@ final class BrokerGroupRouteState {
 
     /**
      * Removes the replicas that have sent no heartbeat since the deadline. When the last replica is removed, the broker
-     * group's topics are removed too, so that a send can auto-create them in another broker group. Only FIFO topics are
-     * kept.
+     * group's topics are removed too, so that a send can auto-create them in another broker group. Only FIFO topics and
+     * pinned topics are kept.
      */
     void expireReplicas(long deadlineNanos) {
         List<ReplicaRoute> before = replicas();
@@ -190,7 +190,7 @@ final class BrokerGroupRouteState {
             lastKnownReplicas = before.stream()
                     .map(replica -> new ReplicaRoute(replica.address(), false, replica.incarnation()))
                     .toList();
-            topics.values().removeIf(topic -> !topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE));
+            topics.values().removeIf(topic -> !TopicPlacementPolicy.isImmovable(topic));
             topicsVersion = -1;
             autoCreate = AutoCreate.getDefaultInstance();
             consumerGroupsBeforeOutage = consumerGroupRetryPolicies.stream()

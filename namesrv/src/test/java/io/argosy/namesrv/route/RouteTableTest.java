@@ -184,14 +184,15 @@ final class RouteTableTest {
     }
 
     @Test
-    void fifoTopicsStayRoutedToADeadBrokerGroupUntilItsNameReservationExpires() {
+    void fifoAndPinnedTopicsStayRoutedToADeadBrokerGroupUntilItsNameReservationExpires() {
         RegistrationSession leader = table.openSession();
         leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        TopicRoute pinned = topic("clicks").toBuilder().setPinned(true).build();
         TopicRoute inOrder = topic("steps").toBuilder()
                 .addAcceptMessageTypes(MessageType.FIFO_VALUE)
                 .build();
         nowNanos += TimeUnit.HOURS.toNanos(1);
-        leader.applyDelta(leaderToken(7, 1), new TopicChanges(1, 2, List.of(inOrder), List.of()), nowNanos);
+        leader.applyDelta(leaderToken(7, 1), new TopicChanges(1, 2, List.of(inOrder, pinned), List.of()), nowNanos);
 
         table.removeExpiredReplicas(nowNanos + TimeUnit.MINUTES.toNanos(2));
         table.removeExpiredReplicas(nowNanos + TimeUnit.MINUTES.toNanos(59));
@@ -202,6 +203,7 @@ final class RouteTableTest {
         assertThat(table.liveGroupCount()).isZero();
         assertThat(table.queuesPerBrokerGroup("orders")).isEmpty();
         assertThat(table.queuesPerBrokerGroup("steps")).hasSize(1);
+        assertThat(table.queuesPerBrokerGroup("clicks")).hasSize(1);
 
         table.removeExpiredReplicas(nowNanos + TimeUnit.HOURS.toNanos(1));
         assertThat(table.groups()).isEmpty();

@@ -48,7 +48,7 @@ final class ChangeRequestDecoder {
     private static final String BROKER_GROUP = "--broker-group";
 
     private static final Set<String> FLAGS =
-            Set.of("--replace", "--to-earliest", "--to-latest", "--dry-run", "--yes", "--only-this-group");
+            Set.of("--replace", "--to-earliest", "--to-latest", "--dry-run", "--yes", "--only-this-group", "--unpin");
 
     /**
      * A CLI command that the web console may run.
@@ -64,7 +64,11 @@ final class ChangeRequestDecoder {
 
     private static final List<Operation> OPERATIONS = List.of(
             new Operation("topic create", 1, "--queues --type --ttl", ChangeRequestDecoder::decodeCreateTopic),
-            new Operation("topic alter", 1, "--retention --ttl --dedup-window", ChangeRequestDecoder::decodeAlterTopic),
+            new Operation(
+                    "topic alter",
+                    1,
+                    "--retention --ttl --dedup-window --unpin",
+                    ChangeRequestDecoder::decodeAlterTopic),
             new Operation(
                     "topic undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.TOPIC)),
             new Operation(
@@ -164,7 +168,7 @@ final class ChangeRequestDecoder {
     }
 
     private ClusterChange decodeAlterTopic() {
-        var settings = AlterTopicRequest.newBuilder();
+        var settings = AlterTopicRequest.newBuilder().setUnpin(hasFlag("--unpin"));
         option("--ttl").map(SettingValueParser::ttlMillis).ifPresent(settings::setTtlMillis);
         option("--dedup-window").map(SettingValueParser::dedupWindowMillis).ifPresent(settings::setDedupWindowMillis);
         return AlterTopic.of(resourceName(), settings, "", durationOption("--retention"), false);

@@ -29,6 +29,7 @@ class ChangeRequestDecoderTest {
                 "group seek --to-earliest --dry-run billing orders",
                 "dlq redrive --only-this-group --rate 100 billing",
                 "raft transfer",
+                "topic alter --unpin orders",
                 "topic undelete --id 3 --as old --replace orders",
                 "group undelete --id 3 billing",
                 "group resume -- -begins-with-a-dash"

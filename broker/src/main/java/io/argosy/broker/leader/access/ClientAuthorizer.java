@@ -370,8 +370,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         Caller caller = new Session(headers.clientId(), identifyForwardedClient(headers), address);
         String user = caller.identity().user();
-        if (Arrays.stream(Action.values())
-                .anyMatch(action -> now.allows(user, AccessPermission.forAction(action, Resource.TOPIC, topic)))) {
+        if (hasAnyPermission(now, user, topic)) {
             return Optional.empty();
         }
         AccessPermission read = AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, topic);
@@ -387,6 +386,23 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                 "user '" + user + "' has no permission on " + read.resourceText() + "; an operator grants it with "
                         + grant + write.toCliArguments() + "' to send, or with " + grant + read.toCliArguments()
                         + "' to receive"));
+    }
+
+    /** Returns an error unless the caller has any permission on the topic. Records no missing permission. */
+    public Optional<BrokerError> topicVisibilityError(Caller caller, String topic) {
+        AccessTable now = table;
+        if (now.isAccessControlOff()
+                || now.isAuthorizationLogOnly()
+                || hasAnyPermission(now, caller.identity().user(), topic)) {
+            return identityError(caller.identity());
+        }
+        return Optional.of(
+                permissionDeniedError(caller, AccessPermission.forAction(Action.DESCRIBE, Resource.TOPIC, topic)));
+    }
+
+    private static boolean hasAnyPermission(AccessTable table, String user, String topic) {
+        return Arrays.stream(Action.values())
+                .anyMatch(action -> table.allows(user, AccessPermission.forAction(action, Resource.TOPIC, topic)));
     }
 
     /** Returns an error if every operation would be denied. Call this before allocating state for the client. */

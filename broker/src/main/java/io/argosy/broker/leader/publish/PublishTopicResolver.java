@@ -122,7 +122,7 @@ public final class PublishTopicResolver {
      *
      * @param type the type of the topic if it is auto-created
      */
-    void resolve(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
+    public void resolve(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
         int queuesMax = type == TopicType.PRIORITY ? TopicLimits.PRIORITY_LEVELS_MAX : Integer.MAX_VALUE;
         resolve(caller, name, type, Math.min(autoCreate.queueCount(), queuesMax), listener);
     }

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.metadata.MetadataLeader;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -101,6 +102,11 @@ public final class AdminListener implements AutoCloseable {
     /** Asks another replica which feature level it supports. */
     public CompletableFuture<Integer> fetchFeatureLevel(ReplicaId member) {
         return features.fetchLevel(member);
+    }
+
+    /** Returns the client for another replica that is the leader. */
+    public MetadataLeader metadataLeader(ReplicaId leader) {
+        return new RemoteMetadataLeader(leaderAdmin, leader);
     }
 
     /** Asks another replica for its commit index. */

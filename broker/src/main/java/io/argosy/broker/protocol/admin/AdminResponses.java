@@ -117,6 +117,7 @@ public final class AdminResponses {
                 .setReserveBytes(topic.reserveBytes())
                 .setTtlMillis(topic.defaultTtlMillis())
                 .setDedupWindowMillis(topic.dedupWindow().toMillis())
+                .setPinned(topic.pinned())
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
                 .build();

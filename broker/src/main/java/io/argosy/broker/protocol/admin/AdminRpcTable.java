@@ -332,6 +332,10 @@ final class AdminRpcTable {
                 RequiredAccess.clusterSecret(),
                 new SettingsSyncHandler(dependencies)::listSettings);
         addUnauditedRpc(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
+
+        var metadata = new RemoteMetadataLeader.Handler(dependencies.leader().metadata());
+        addUnauditedRpc(AdminGrpc.getConfirmLeaderMethod(), RequiredAccess.clusterSecret(), metadata::confirm);
+        addUnauditedRpc(AdminGrpc.getAutoCreateTopicsMethod(), RequiredAccess.clusterSecret(), metadata::autoCreate);
         addUnauditedRpc(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
             dependencies.stopReasonExchange().receive(report);
             call.respond(ReportStopResponse.getDefaultInstance());

@@ -120,7 +120,7 @@ public final class AuditRecorder {
     }
 
     /** Writes the event to the broker's log file. Its number is 0 if it is not in the replicated audit log. */
-    static void logEvent(long number, ChangeNote note) {
+    public static void logEvent(long number, ChangeNote note) {
         log.info(
                 "change={} kind={} user={} address={} what={} {} details={}",
                 number,

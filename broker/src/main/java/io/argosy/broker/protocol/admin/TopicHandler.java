@@ -43,6 +43,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -198,6 +199,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return Optional.of("a FIFO topic must be hosted on one broker group, because order is not preserved across"
                     + " broker groups");
         }
+        if (request.getLike().getPinned()) {
+            return Optional.of(TopicPlacementPolicy.pinnedTopicText(request.getName()));
+        }
         if ((long) request.getReadersCount() * request.getLike().getQueueCount() > EXTEND_GROUP_QUEUE_PAIRS_MAX
                 || request.getSerializedSize() > EXTEND_REQUEST_BYTES_MAX) {
             return Optional.of("topic " + request.getName() + " has too many consumer groups to be spread with "
@@ -284,6 +288,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         MessagePolicy policy = dependencies.state().features().isOn(Feature.MESSAGE_EXPIRY)
                 ? TopicProtoConverter.toMessagePolicy(request)
                 : MessagePolicy.NONE;
+        boolean unpin = request.getUnpin() && dependencies.state().features().isOn(Feature.KAFKA_PROTOCOL);
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
         TopicSettings settings = new TopicSettings(
@@ -294,7 +299,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                         request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
                         OptionalInt.empty())
                 .withReserve(reserve)
-                .withMessagePolicy(policy);
+                .withMessagePolicy(policy)
+                .withPinned(unpin ? Optional.of(false) : Optional.empty());
         if (!settings.hasOnlyFeatureLevel2Attributes() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }

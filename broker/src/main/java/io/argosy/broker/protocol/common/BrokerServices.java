@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.common;
 
 import io.argosy.broker.api.BatchReader;
+import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.LeadershipView;
@@ -35,6 +36,7 @@ public record BrokerServices(
         ReplicaId self,
         MessagingApi api,
         BatchReader batchReader,
+        ClusterMetadataApi metadata,
         TopicCatalog topics,
         FeatureLevel features,
         ProtocolMetrics metrics,

@@ -12,7 +12,6 @@ import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.RoutedReplica;
 import io.argosy.proto.v1.RoutesGrpc;
 import io.argosy.proto.v1.TopicRoute;
-import io.argosy.proto.v2.MessageType;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.DaemonThreads;
@@ -21,6 +20,7 @@ import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
 import io.argosy.wire.route.RouteSource.TopicQueues;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,7 +70,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private volatile boolean loaded;
 
     // The following fields are confined to this class's thread.
-    private final FifoTopicLocations fifoTopics;
+    private final ImmovableTopicLocations immovableTopics;
     private final List<Runnable> refreshCallbacks = new ArrayList<>();
     private int nameServerIndex;
     private boolean requestInFlight;
@@ -78,13 +78,14 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private String lastIssue = "";
 
     private record CachedGroup(
-            GroupRoutes routes, BrokerGroup group, Map<String, TopicRoute> topics, Set<String> fifoTopics) {}
+            GroupRoutes routes, BrokerGroup group, Map<String, TopicRoute> topics, Set<String> immovableTopics) {}
 
     /**
      * Creates an empty cache.
      *
      * @param refreshInterval the time between requests to a name server
-     * @param dataDirectory the directory for the file that records which other broker group hosts each FIFO topic
+     * @param dataDirectory the directory for the file that records which other broker group hosts each FIFO or
+     *     pinned topic
      */
     public BrokerGroupRouteCache(
             String ownGroup,
@@ -93,7 +94,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             PeerProver prover,
             Duration refreshInterval,
             Path dataDirectory) {
-        this.fifoTopics = new FifoTopicLocations(dataDirectory);
+        this.immovableTopics = new ImmovableTopicLocations(dataDirectory);
         this.ownGroup = ownGroup;
         this.selfId = selfId;
         this.nameServers = List.copyOf(nameServers);
@@ -219,11 +220,12 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                             .collect(Collectors.joining(", "))
                     + ": refresh its route");
         }
-        Optional<String> lastSeenIn = fifoTopics.brokerGroupOf(topic);
+        Optional<String> lastSeenIn = immovableTopics.brokerGroupOf(topic);
         if (lastSeenIn.isPresent()) {
-            return Optional.of("it is a FIFO topic of broker group " + lastSeenIn.get() + ", which is unavailable."
-                    + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
-                    + " --type fifo'");
+            return Optional.of(
+                    "it is a pinned or FIFO topic of broker group " + lastSeenIn.get() + ", which is unavailable."
+                            + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
+                            + "', with --type fifo for a FIFO topic");
         }
         // Determine which broker group may auto-create the topic. Clients are routed by the same rule (design decision
         // D18), so the topic is never created in two broker groups.
@@ -342,25 +344,26 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     ? before.topics
                     : view.getTopicsList().stream()
                             .collect(Collectors.toUnmodifiableMap(TopicRoute::getName, Function.identity()));
-            Set<String> fifo = view.getSameTopics() && before != null ? before.fifoTopics : fifoTopicsOf(view);
+            Set<String> immovable =
+                    view.getSameTopics() && before != null ? before.immovableTopics : immovableTopicsOf(view);
             now.put(
                     view.getName(),
-                    new CachedGroup(view.toBuilder().clearTopics().build(), group(view), topics, fifo));
+                    new CachedGroup(view.toBuilder().clearTopics().build(), group(view), topics, immovable));
         }
         if (!now.keySet().equals(cachedGroups.keySet())) {
             log.info("other broker groups of the cluster groups={}", now.keySet());
         }
         Map<String, Set<String>> reported = new TreeMap<>();
-        now.forEach((name, group) -> reported.put(name, group.fifoTopics));
-        fifoTopics.update(reported);
+        now.forEach((name, group) -> reported.put(name, group.immovableTopics));
+        immovableTopics.update(reported);
         cachedGroups = now;
         ownRoute = ownNow;
         loaded = true;
     }
 
-    private static Set<String> fifoTopicsOf(GroupRoutes view) {
+    private static Set<String> immovableTopicsOf(GroupRoutes view) {
         return view.getTopicsList().stream()
-                .filter(topic -> topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE))
+                .filter(TopicPlacementPolicy::isImmovable)
                 .map(TopicRoute::getName)
                 .collect(Collectors.toUnmodifiableSet());
     }

@@ -76,6 +76,7 @@ final class TopicChangeHistory {
                 .addAllAcceptMessageTypes(BrokerRoutes.acceptedTypes(topic).stream()
                         .map(MessageType::getNumber)
                         .toList())
+                .setPinned(topic.pinned())
                 .setReadOnly(!topic.permission().mayWrite())
                 .setWriteOnly(!topic.permission().mayRead())
                 .build();

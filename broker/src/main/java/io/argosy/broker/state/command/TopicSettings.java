@@ -25,6 +25,7 @@ import java.util.OptionalInt;
  * 10  reserve (8) and its limits for the pool (8) and the namespace (8), {@link TopicReserve}; from feature level 16 on
  * 11  default time to live in milliseconds (8), {@link MessagePolicy}; from feature level 18 on
  * 12  deduplication window in milliseconds (8); from feature level 18 on
+ * 13  whether the topic is pinned to this broker group (1); from feature level 19 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
@@ -39,7 +40,18 @@ public record TopicSettings(
         long restorableUntilMillis,
         RetentionGracePeriod retentionGracePeriod,
         Optional<TopicReserve> reserve,
-        MessagePolicy messagePolicy) {
+        MessagePolicy messagePolicy,
+        Optional<Boolean> pinned) {
+
+    /** Pins a topic, and changes nothing else. */
+    public static final TopicSettings PIN = new TopicSettings(
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    OptionalInt.empty(),
+                    OptionalInt.empty())
+            .withPinned(Optional.of(true));
 
     private static final byte FULL_LOG_POLICY_TAG = 1;
     private static final byte RETENTION_TAG = 2;
@@ -53,6 +65,7 @@ public record TopicSettings(
     private static final byte RESERVE_TAG = 10;
     private static final byte TTL_TAG = 11;
     private static final byte DEDUP_WINDOW_TAG = 12;
+    private static final byte PINNED_TAG = 13;
     private static final int ENCODED_BYTES_MAX = 160;
 
     /**
@@ -91,7 +104,8 @@ public record TopicSettings(
                 0,
                 RetentionGracePeriod.NONE,
                 Optional.empty(),
-                MessagePolicy.NONE);
+                MessagePolicy.NONE,
+                Optional.empty());
     }
 
     /** Creates settings without a modification time. */
@@ -114,34 +128,40 @@ public record TopicSettings(
                 && changedMillis == 0
                 && restorableUntilMillis == 0
                 && reserve.isEmpty()
+                && pinned.isEmpty()
                 && messagePolicy.equals(MessagePolicy.NONE)
                 && retentionGracePeriod.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
-        return copyWith(millis, retentionGracePeriod, reserve, messagePolicy);
+        return copyWith(millis, retentionGracePeriod, reserve, messagePolicy, pinned);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings withRetentionGracePeriod(RetentionGracePeriod old) {
-        return copyWith(changedMillis, old, reserve, messagePolicy);
+        return copyWith(changedMillis, old, reserve, messagePolicy, pinned);
     }
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
-        return copyWith(changedMillis, retentionGracePeriod, other, messagePolicy);
+        return copyWith(changedMillis, retentionGracePeriod, other, messagePolicy, pinned);
     }
 
     public TopicSettings withMessagePolicy(MessagePolicy policy) {
-        return copyWith(changedMillis, retentionGracePeriod, reserve, policy);
+        return copyWith(changedMillis, retentionGracePeriod, reserve, policy, pinned);
+    }
+
+    public TopicSettings withPinned(Optional<Boolean> other) {
+        return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, other);
     }
 
     private TopicSettings copyWith(
             long newChangedMillis,
             RetentionGracePeriod newGrace,
             Optional<TopicReserve> newReserve,
-            MessagePolicy newPolicy) {
+            MessagePolicy newPolicy,
+            Optional<Boolean> newPinned) {
         return new TopicSettings(
                 whenFull,
                 retention,
@@ -153,7 +173,8 @@ public record TopicSettings(
                 restorableUntilMillis,
                 newGrace,
                 newReserve,
-                newPolicy);
+                newPolicy,
+                newPinned);
     }
 
     /** Returns the size of the reserve, or the given size if these settings do not specify one. */
@@ -210,6 +231,7 @@ public record TopicSettings(
         messagePolicy
                 .dedupWindow()
                 .ifPresent(value -> addAttribute(bytes, DEDUP_WINDOW_TAG, 8).putLong(value.toMillis()));
+        pinned.ifPresent(value -> addAttribute(bytes, PINNED_TAG, 1).put((byte) (value ? 1 : 0)));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -236,6 +258,7 @@ public record TopicSettings(
         Optional<TopicReserve> reserve = Optional.empty();
         Optional<Duration> ttl = Optional.empty();
         Optional<Duration> dedupWindow = Optional.empty();
+        Optional<Boolean> pinned = Optional.empty();
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
@@ -263,6 +286,8 @@ public record TopicSettings(
                 ttl = Optional.of(Duration.ofMillis(source.getLong()));
             } else if (id == DEDUP_WINDOW_TAG && length == 8) {
                 dedupWindow = Optional.of(Duration.ofMillis(source.getLong()));
+            } else if (id == PINNED_TAG && length == 1) {
+                pinned = Optional.of(source.get() != 0);
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }
@@ -278,6 +303,7 @@ public record TopicSettings(
                 deletedUntilMillis,
                 old,
                 reserve,
-                new MessagePolicy(ttl, dedupWindow));
+                new MessagePolicy(ttl, dedupWindow),
+                pinned);
     }
 }

@@ -48,7 +48,7 @@ public interface TopicCatalog {
 
         record Created(TopicView topic, long version) implements Change {}
 
-        /** The topic's queue count, type or permission changed. */
+        /** The topic's queue count, type, permission or pin changed. */
         record Altered(TopicView topic, long version) implements Change {}
 
         record Deleted(String name, long version) implements Change {}

@@ -393,7 +393,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                         RetentionGracePeriod.NONE,
                         0,
                         command.reserve().map(TopicReserve::bytes).orElse(0L),
-                        command.messagePolicy().withoutDefaults()),
+                        command.messagePolicy().withoutDefaults(),
+                        /* pinned= */ false),
                 command.reserve());
     }
 
@@ -412,7 +413,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 RetentionGracePeriod.NONE,
                 0,
                 settings.reserveBytesOr(0),
-                settings.messagePolicy().withoutDefaults());
+                settings.messagePolicy().withoutDefaults(),
+                /* pinned= */ false);
         TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
             extendListeners.forEach(listener ->
@@ -504,7 +506,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 before.retentionGracePeriodAfter(settings, entryTimeMillis),
                 0,
                 settings.reserveBytesOr(before.reserveBytes()),
-                before.messagePolicy().mergedWith(settings.messagePolicy()));
+                before.messagePolicy().mergedWith(settings.messagePolicy()),
+                settings.pinned().orElse(before.pinned()));
         if (more > 0) {
             totalQueueCount += more;
             // Let components such as the queue index prepare for the new queues before readers see them.
@@ -525,6 +528,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private static boolean changesRoute(TopicView before, TopicView after) {
         return before.queueCount() != after.queueCount()
                 || before.type() != after.type()
+                || before.pinned() != after.pinned()
                 || before.permission() != after.permission();
     }
 
@@ -680,7 +684,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 topic.restorableUntilMillis(),
                 topic.retentionGracePeriod(),
                 Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::withoutLimits),
-                topic.messagePolicy());
+                topic.messagePolicy(),
+                topic.pinned() ? Optional.of(true) : Optional.empty());
     }
 
     private static TopicView decode(int topicId, byte[] value) {
@@ -706,6 +711,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.map(TopicSettings::retentionGracePeriod).orElse(RetentionGracePeriod.NONE),
                 settings.map(TopicSettings::restorableUntilMillis).orElse(0L),
                 settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L),
-                settings.map(TopicSettings::messagePolicy).orElse(MessagePolicy.NONE));
+                settings.map(TopicSettings::messagePolicy).orElse(MessagePolicy.NONE),
+                settings.flatMap(TopicSettings::pinned).orElse(false));
     }
 }

@@ -27,6 +27,7 @@ import java.util.OptionalInt;
  * @param retentionGracePeriod the previous retention, which applies for a grace period after the retention was shortened
  * @param restorableUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
  * @param reserveBytes the part of the reserve pool that is set aside for the topic's unread messages; 0 if none
+ * @param pinned whether the topic must stay on this broker group alone, because clients identify its queues only by number
  */
 public record TopicView(
         String name,
@@ -41,7 +42,8 @@ public record TopicView(
         RetentionGracePeriod retentionGracePeriod,
         long restorableUntilMillis,
         long reserveBytes,
-        MessagePolicy messagePolicy) {
+        MessagePolicy messagePolicy,
+        boolean pinned) {
 
     /** Returns the time to live of a new message that has none of its own; 0 if such a message does not expire. */
     public long defaultTtlMillis() {
@@ -119,7 +121,8 @@ public record TopicView(
                 retentionGracePeriod,
                 restorableUntilMillis,
                 newReserveBytes,
-                messagePolicy);
+                messagePolicy,
+                pinned);
     }
 
     TopicView asSoftDeletedUntil(long millis) {
@@ -144,7 +147,8 @@ public record TopicView(
                 retentionGracePeriod,
                 deletedUntil,
                 reserveBytes,
-                messagePolicy);
+                messagePolicy,
+                pinned);
     }
 
     public boolean hasQueue(int queueId) {

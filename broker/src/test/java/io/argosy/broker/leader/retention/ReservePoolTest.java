@@ -64,7 +64,8 @@ class ReservePoolTest {
                     RetentionGracePeriod.NONE,
                     deleted ? 1 : 0,
                     reserveBytes,
-                    MessagePolicy.NONE);
+                    MessagePolicy.NONE,
+                    /* pinned= */ false);
             boolean any = unreadBytes > 0 || sizeIsLowerBound;
             return new TopicBacklog(
                     view,

@@ -101,6 +101,8 @@ class AuditEventFormatterTest {
                         "ReportStop",
                         "ProbeBackupStore",
                         "ListChangedSettings",
+                        "ConfirmLeader",
+                        "AutoCreateTopics",
                         "NoteChange");
     }
 

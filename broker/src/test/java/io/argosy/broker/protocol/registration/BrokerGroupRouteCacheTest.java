@@ -123,6 +123,7 @@ final class BrokerGroupRouteCacheTest {
                                 .map(name -> TopicRoute.newBuilder()
                                         .setName(name)
                                         .setQueueCount(4)
+                                        .setPinned(name.startsWith("pinned"))
                                         .addAcceptMessageTypes(
                                                 name.startsWith("fifo")
                                                         ? MessageType.FIFO_VALUE
@@ -219,6 +220,17 @@ final class BrokerGroupRouteCacheTest {
         assertThat(topicCreationError("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
         assertThat(topicCreationError("orders")).isEmpty();
         assertThat(topicCreationError("fifo-new")).isEmpty();
+    }
+
+    @Test
+    void pinnedTopicIsNotCreatedAgainWhileItsBrokerGroupIsUnknownToTheNameServer() throws Exception {
+        connectToNameServer();
+        register("g1", 1, true, "pinned.clicks");
+        assertThat(topicCreationError("pinned.clicks")).isPresent();
+
+        restartBrokerAndNameServer();
+
+        assertThat(topicCreationError("pinned.clicks").orElseThrow()).contains("pinned", "of broker group g1");
     }
 
     @Test

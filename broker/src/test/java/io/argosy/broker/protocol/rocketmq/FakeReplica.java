@@ -96,6 +96,7 @@ final class FakeReplica {
                 new ReplicaId(id),
                 /* api= */ null,
                 /* batchReader= */ null,
+                /* metadata= */ null,
                 /* topics= */ null,
                 /* features= */ null,
                 /* metrics= */ null,

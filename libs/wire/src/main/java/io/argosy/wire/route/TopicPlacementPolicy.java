@@ -1,5 +1,8 @@
 package io.argosy.wire.route;
 
+import io.argosy.proto.v1.TopicRoute;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -15,6 +18,18 @@ import java.util.stream.IntStream;
  */
 public final class TopicPlacementPolicy {
     private TopicPlacementPolicy() {}
+
+    /** Returns whether the topic must not be created in another broker group, even while its own is down. */
+    public static boolean isImmovable(TopicRoute topic) {
+        return topic.getPinned() || topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE);
+    }
+
+    /** Explains why a pinned topic cannot get queues in another broker group, and how to change that. */
+    public static String pinnedTopicText(String topic) {
+        return "topic " + topic + " is pinned to its broker group, because Kafka clients cannot use a topic that spans"
+                + " several. Stop its Kafka clients, then run: argosy topic alter --unpin "
+                + ShellQuoting.quoteLastArgument(topic);
+    }
 
     /**
      * Returns the broker groups in order of preference for the topic (rendezvous hashing). Each group comes first for

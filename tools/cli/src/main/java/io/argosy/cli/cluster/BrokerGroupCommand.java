@@ -116,7 +116,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                 "Stops routing new messages and new topics to a broker group, so that consumers can empty"
                         + " it before you remove it.",
                 "If a topic is hosted only on this broker group, the command first adds queues for the"
-                        + " topic on another broker group. FIFO topics cannot be moved this way."
+                        + " topic on another broker group. FIFO topics and pinned topics cannot be moved this way."
             },
             footer = "argosy broker-group drain g2")
     static final class Drain extends StageChangeCommand {
@@ -148,6 +148,8 @@ public final class BrokerGroupCommand extends ParentCommand {
                             List.of(to),
                             OptionalInt.empty());
                     spread.addObject().put("topic", drainStatus.getTopic()).put("brokerGroup", to.name());
+                } else if (drainStatus.getKind() == Left.Kind.PINNED_TOPIC) {
+                    connection.printNote("note: " + TopicPlacementPolicy.pinnedTopicText(drainStatus.getTopic()));
                 }
             }
             setDraining(group, true, admin);

@@ -70,6 +70,13 @@ final class AlterTopicCommand extends ClusterChangeCommand {
             description = "What clients may do with the topic: read-write, read, write or none")
     private TopicPermission permission = TopicPermission.TOPIC_PERMISSION_UNSPECIFIED;
 
+    @Option(
+            names = "--unpin",
+            description =
+                    "Allow the topic to be spread or drained to other broker groups, after which Kafka clients cannot"
+                            + " use it. Stop the topic's Kafka clients first, because their next request pins it again")
+    private boolean unpin;
+
     @Mixin
     private final FullLogPolicyOption whenFull = new FullLogPolicyOption();
 
@@ -84,6 +91,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
         var settings = AlterTopicRequest.newBuilder()
                 .setWhenFull(whenFull.policy())
                 .setType(type)
+                .setUnpin(unpin)
                 .setPermission(permission);
         reserve.bytes().ifPresent(settings::setReserveBytes);
         messages.ttlMillis().ifPresent(settings::setTtlMillis);

@@ -14,6 +14,7 @@ import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Adds queues for a topic to every broker group that does not host it yet. Existing messages are not"
                     + " moved.",
-            "Consumer groups of the topic receive all messages in the new queues. FIFO topics cannot be spread.",
+            "Consumer groups of the topic receive all messages in the new queues. FIFO topics cannot be spread,"
+                    + " nor can topics that a Kafka client has pinned.",
             "RocketMQ gRPC clients may store a retried send twice if the topic spans several broker groups.",
             "All broker groups must be reachable. Exits with code 5 if the command succeeded only in"
                     + " part. In that case, run the command again."
@@ -107,6 +109,8 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
                 connection.printNote(
                         "note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
+            } else if (settings.getPinned()) {
+                connection.printNote("note: " + TopicPlacementPolicy.pinnedTopicText(settings.getName()));
             }
             return List.of();
         }

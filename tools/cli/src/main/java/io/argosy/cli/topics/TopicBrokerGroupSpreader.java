@@ -17,6 +17,7 @@ import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicReader;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,9 @@ public final class TopicBrokerGroupSpreader {
         if (topic.getType() == TopicType.TOPIC_TYPE_FIFO) {
             return Optional.of("topic " + topic.getName() + " is of type fifo, and "
                     + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
+        }
+        if (topic.getPinned()) {
+            return Optional.of(TopicPlacementPolicy.pinnedTopicText(topic.getName()));
         }
         return ResourceNames.creatableBySend(topic.getName())
                 ? Optional.empty()
@@ -91,6 +95,7 @@ public final class TopicBrokerGroupSpreader {
         TopicSettingsByBrokerGroup known = TopicSettingsByBrokerGroup.of(described, DescribeTopicResponse::getTopic);
         TopicInfo.Builder template =
                 known.newestSettings().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts())));
+        template.setPinned(known.isPinned());
         if (known.results().stream().anyMatch(part -> part.response().getType() == TopicType.TOPIC_TYPE_FIFO)) {
             template.setType(TopicType.TOPIC_TYPE_FIFO); // The type is not synchronized between broker groups.
         } else if (known.isPriority()) {

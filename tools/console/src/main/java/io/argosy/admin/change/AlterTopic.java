@@ -56,7 +56,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         CommandFailure.throwUsageErrorIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
                 "nothing to change: specify --retention, --when-full, --reserve, --queues, --type, --ttl,"
-                        + " --dedup-window or --permission");
+                        + " --dedup-window, --unpin or --permission");
         CommandFailure.throwUsageErrorIf(immediately && retention == null, "--immediately requires --retention");
         return new AlterTopic(request.setName(name).setAtOnce(immediately).build(), queues.startsWith("+"));
     }
@@ -89,6 +89,9 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         if (request.getType() == TopicType.TOPIC_TYPE_PRIORITY) {
             notes.add("warning: the queues of topic " + request.getName() + " are now priority levels. Stored messages"
                     + " have the level of their queue, and sends without a priority are rejected");
+        }
+        if (request.getUnpin()) {
+            notes.add("note: topic " + request.getName() + " is pinned again as soon as a Kafka client uses it");
         }
         return ChangeResult.of(after, notes);
     }

@@ -12,6 +12,7 @@ import io.argosy.proto.v1.DescribeLeftResponse;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.HeldTopic;
 import io.argosy.proto.v1.Left;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -89,7 +90,8 @@ public record BrokerGroupDrainStatus(
         for (HeldTopic topic : own.getTopicsList()) {
             Left.Builder about = Left.newBuilder().setTopic(topic.getName());
             if (!elsewhere.contains(topic.getName())
-                    && !items.contains(about.setKind(Left.Kind.FIFO_TOPIC).build())) {
+                    && !items.contains(about.setKind(Left.Kind.FIFO_TOPIC).build())
+                    && !items.contains(about.setKind(Left.Kind.PINNED_TOPIC).build())) {
                 items.add(about.setKind(Left.Kind.ONLY_PLACE).build());
             }
             about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
@@ -236,6 +238,7 @@ public record BrokerGroupDrainStatus(
                 topic + " is a FIFO topic and cannot move to another broker group. Delete the topic once it has"
                         + " been consumed. Alternatively, keep the broker group and move it to other machines:"
                         + " argosy raft replace";
+            case PINNED_TOPIC -> TopicPlacementPolicy.pinnedTopicText(left.getTopic());
             case ONLY_PLACE ->
                 topic + " has no queues in a remaining broker group: argosy broker-group drain " + brokerGroup;
             case HOME ->

@@ -113,6 +113,8 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                             .map(TextFormatting::formatSize),
                     ColumnLayout.SPARSE.withHideOrder(4))
             .columnAndJson("TYPE", "type", Row::type)
+            .json("pinned", row -> row.topic.settings().getPinned())
+            .column("PINNED", row -> row.topic.settings().getPinned() ? "yes" : "", ColumnLayout.SPARSE)
             .json("ttlMillis", row -> row.millisIfSet(TopicInfo::getTtlMillis))
             .column(
                     "TTL",

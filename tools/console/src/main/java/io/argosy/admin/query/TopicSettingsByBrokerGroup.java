@@ -44,6 +44,10 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
         return TopicChangePlanner.queueCount(TopicType.TOPIC_TYPE_UNSPECIFIED, places());
     }
 
+    public boolean isPinned() {
+        return places().stream().anyMatch(TopicInfo::getPinned);
+    }
+
     public boolean isPriority() {
         return TopicChangePlanner.isPriority(TopicType.TOPIC_TYPE_UNSPECIFIED, places());
     }
@@ -59,6 +63,7 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
     public ObjectNode json() {
         return ListTopics.FIELDS
                 .json(new Row(results.get(0).response(), BrokerGroupFanOut.formatGroupNames(results)))
+                .put("pinned", isPinned())
                 .put("queues", totalQueueCount());
     }
 

@@ -135,6 +135,11 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
 /** Only leaders report subscriptions, so the list may be incomplete. */
 const noKnownSubscriber = a => (a.moreMayRead ? L('The consumer groups of this topic are unknown.', '哪些消费组在读取尚不清楚。') : noSubscriber(a));
 
+const unpin = topic => ({
+  title: say('Unpin {t}', '取消固定 {t}', { t: topic }), text: L('The topic can then be spread or drained to other broker groups, after which Kafka clients cannot use it. Stop its Kafka clients first, because their next request pins it again.', '之后可以把该主题扩展或排空到其他 Broker 组，届时 Kafka 客户端将无法使用它。请先停止它的 Kafka 客户端，否则它们的下一个请求会再次固定该主题。'),
+  command: () => ['argosy', 'topic', 'alter', '--unpin', ...positional(topic)], verb: L('Unpin', '取消固定'), done: L('Topic unpinned.', '已取消固定。'),
+});
+
 const topicPage = resource => page('topics/' + encodeURIComponent(resource), null, resource, ['argosy', 'topic', 'describe', ...positional(resource)], a => {
   const t = a.topic, f = a.figures, past = f && sparklines([f.past]), queues = t.queueList || [], most = Math.max(...queues.map(q => q.messages), 1), all = queues.reduce((sum, q) => sum + q.messages, 0);
   const [ttl, dedupWindow] = [t.ttlMillis, t.dedupWindowMillis].map(millis => (millis ? exactDuration(millis) : ''));
@@ -144,7 +149,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       sentence: [produceRateText(f?.rate), L(' ', ''), a.wrong
         ? say('{late} of {all} consumer {groups} {are} falling behind.', '{all} 个消费组中有 {late} 个落后。', { late: b(n(a.wrong)), all: n(a.readerCount), groups: one(a.readerCount, 'group', 'groups'), are: one(a.wrong, 'is', 'are') })
         : a.readerCount ? groupSummary(a, none(a, 'No consumer group is falling behind.', '没有消费组落后。', 'No consumer group visible to you is falling behind.', '您可以查看的消费组都没有落后。')) : noKnownSubscriber(a)],
-      acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type)), actionButton(L('Change settings', '修改设置'), () => ({
+      acts: [h('a.button', { href: link('messages', '', { topic: resource }) }, L('Browse messages', '查看消息')), actionButton(L('Send a message', '发送消息'), () => produce(resource, t.type)), t.pinned && actionButton(L('Unpin', '取消固定'), () => unpin(resource)), actionButton(L('Change settings', '修改设置'), () => ({
         title: say('Change the settings of {t}', '修改 {t}', { t: resource }), text: L('Messages older than the retention period are deleted, including existing messages. A shorter period takes effect after one hour.', '超过该时间的消息会被删除，包括已有的消息。缩短的保留时间一小时后才生效。'),
         fields: [{ key: 'retention', label: L('Retention period', '保留时间'), value: exactDuration(t.retentionMillis), options: [...new Set([t.retentionMillis, 2592e5, 6048e5, 2592e6])].sort((x, y) => x - y).map(millis => [exactDuration(millis), exactDuration(millis) + (millis === t.retentionMillis ? L(' (current)', '（当前）') : '')]) },
           ttlField(ttl), { key: 'dedupWindow', label: L('Deduplication window for chosen message IDs', '自选消息 ID 的去重窗口'), value: dedupWindow }],
@@ -154,6 +159,7 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
     figures([
       [L('Messages', '消息数'), n(all)], [L('Retention', '保留'), exactDuration(t.retentionMillis), t.whenFull === 'refuse' ? L('When full: reject new messages', '写满时拒绝新消息') : L('When full: delete oldest', '写满时删除最旧的')],
       [L('Ordering', '顺序'), ...ordering(t.type)], ttl && [L('Time to live', '存活时间'), ttl, L('unless a message has its own', '消息自带的存活时间优先')],
+      t.pinned && [L('Pinned to', '固定于'), t.brokerGroup, L('used by Kafka clients', '有 Kafka 客户端使用')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
     spaceFigures(t),
@@ -450,6 +456,7 @@ const leftovers = {
   transactions: () => [L('Open transactions', '未结束的事务'), L('Wait, or commit or roll them back.', '等待，或结束它们。')],
   letters: x => [say('Dead-letter messages of {g}', '{g} 的死信', { g: name(x.group, link('dead', x.group)) }), L('Redrive or delete them.', '重新投递，或删除它们。')],
   fifo_topic: x => [say('FIFO topic {t}, which cannot be moved', '{t} 是顺序主题，不能迁移', { t: name(x.topic, link('topics', x.topic)) }), L('Delete the topic after it has been consumed.', '读完后删除它。')],
+  pinned_topic: x => [say('Topic {t}, which a Kafka client has pinned', '{t} 已被 Kafka 客户端固定', { t: name(x.topic, link('topics', x.topic)) }), L('Stop its Kafka clients, unpin the topic on its page, and drain again.', '停止它的 Kafka 客户端，在主题页面取消固定，然后再次排空。')],
   only_place: x => [say('Topic {t}, which no remaining broker group hosts', '{t} 不在任何保留的组中', { t: name(x.topic, link('topics', x.topic)) }), L('Drain the broker group again.', '再次排空该组。')],
   home: () => [L('Users and permissions (this is the home broker group)', '它是用户和权限的 home'), L('Choose another home broker group.', '请指定另一个 home。')],
   old_routes: x => [L('Producers that may have stale routes', '可能仍使用旧路由的生产者'), say('Wait until {at}.', '请等到 {at}。', { at: clock(Date.parse(x.until), true) })],

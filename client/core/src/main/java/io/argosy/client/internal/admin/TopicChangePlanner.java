@@ -34,10 +34,13 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * change when it returns.
      *
      * <p>Changes of the queue count or the topic type need all broker groups. Without them, the reachable ones could
-     * permanently get too many queues, or a FIFO topic could end up in several broker groups.
+     * permanently get too many queues, or a FIFO topic could end up in several broker groups. Unpinning needs them
+     * too, because pins are not copied.
      */
     public static boolean toleratesDownGroups(AlterTopicRequest change) {
-        return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;
+        return change.getQueueCount() == 0
+                && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED
+                && !change.getUnpin();
     }
 
     /**

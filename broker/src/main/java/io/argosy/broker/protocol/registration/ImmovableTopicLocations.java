@@ -19,23 +19,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers which other broker group last hosted each FIFO topic. Name servers forget a broker group that is down: when
- * they restart, or after a day at most. Without this record, the next send would then auto-create the topic a second
- * time and break its message order.
+ * Remembers which other broker group last hosted each immovable topic, that is, each FIFO or pinned topic. Name servers
+ * forget a broker group that is down: when they restart, or after a day at most. Without this record, the next send would
+ * then auto-create the topic a second time, and break its message order or the numbering of its queues.
  *
  * <p>The file {@code fifo-topics} in the data directory has one line per topic: its name, a space and the broker group.
  * Confined to the thread of {@link BrokerGroupRouteCache}.
  */
-final class FifoTopicLocations {
+final class ImmovableTopicLocations {
 
-    private static final Logger log = LoggerFactory.getLogger(FifoTopicLocations.class);
+    private static final Logger log = LoggerFactory.getLogger(ImmovableTopicLocations.class);
 
     private final Path file;
     private Map<String, String> groupByTopic = new HashMap<>();
     private boolean saveFailed;
 
-    /** Loads the saved locations of FIFO topics from the data directory, if there are any. */
-    FifoTopicLocations(Path dataDirectory) {
+    /** Loads the saved locations of immovable topics from the data directory, if there are any. */
+    ImmovableTopicLocations(Path dataDirectory) {
         this.file = dataDirectory.resolve("fifo-topics");
         try {
             for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
@@ -47,22 +47,22 @@ final class FifoTopicLocations {
                 }
             }
         } catch (NoSuchFileException e) {
-            log.debug("no FIFO topic of another broker group is recorded file={}", file);
+            log.debug("no immovable topic of another broker group is recorded file={}", file);
         } catch (IOException e) {
-            log.warn("cannot read the locations of FIFO topics file={} reason={}", file, e.toString());
+            log.warn("cannot read the locations of immovable topics file={} reason={}", file, e.toString());
         }
     }
 
-    /** Returns the broker group in which the topic was last seen as a FIFO topic. */
+    /** Returns the broker group in which the topic was last seen as an immovable topic. */
     Optional<String> brokerGroupOf(String topic) {
         return Optional.ofNullable(groupByTopic.get(topic));
     }
 
     /**
-     * Replaces the recorded FIFO topics of the broker groups that a name server has reported. The records of all other
+     * Replaces the recorded immovable topics of the broker groups that a name server has reported. The records of all other
      * broker groups are kept.
      *
-     * @param reported the FIFO topics of each reported broker group, which may be none
+     * @param reported the immovable topics of each reported broker group, which may be none
      */
     void update(Map<String, Set<String>> reported) {
         Map<String, String> updated = new HashMap<>(groupByTopic);
@@ -86,7 +86,10 @@ final class FifoTopicLocations {
             saveFailed = false;
         } catch (IOException e) {
             if (!saveFailed) {
-                log.warn("cannot save the locations of FIFO topics, retrying file={} reason={}", file, e.toString());
+                log.warn(
+                        "cannot save the locations of immovable topics, retrying file={} reason={}",
+                        file,
+                        e.toString());
             }
             saveFailed = true;
         }
