@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
-# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium] [control-plane]
-# The default is all tools except control-plane: the Kubernetes servers, which only the long run needs.
+# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium]
+#                               [control-plane] [kafka] [kafka-clients]
+# The default is the tools in the first line. Only the long run needs the others: the Kubernetes servers, Apache Kafka with
+# its command-line tools, and Kafka clients in several languages.
 # Exits with code 1 if a tool is missing afterwards.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
@@ -13,17 +15,22 @@ mkdir -p "$tools"
 
 has() { command -v "$1" >/dev/null 2>&1; }
 
-# Each function succeeds if its tool is available afterwards, and runs in a subshell with errexit.
-setup_node_client() {
-  local sources=$PWD/chaos-tests/src/main/node
+# from_npm TOOL DIRECTORY: installs the packages of the lock file in DIRECTORY.
+from_npm() (
+  sources=$PWD/$2
   node --version
-  mkdir -p "$tools/node-client"
-  cd "$tools/node-client"
+  mkdir -p "$tools/$1"
+  cd "$tools/$1"
   ! cmp -s "$sources/package-lock.json" installed || return 0
   rm -f installed
   cp "$sources"/{package.json,package-lock.json,.npmrc} .
   npm ci --ignore-scripts
   cp package-lock.json installed
+)
+
+# Each setup function succeeds if its tool is available afterwards, and runs in a subshell with errexit.
+setup_node_client() {
+  from_npm node-client chaos-tests/src/main/node
 }
 
 setup_python_client() {
@@ -44,16 +51,26 @@ setup_promtool() {
   rm prometheus_*.deb
 }
 
-# Only unpacks Debian's package of HAProxy and the libraries that a base system lacks.
-setup_haproxy() {
-  if has haproxy || [ -x "$tools/haproxy/usr/sbin/haproxy" ]; then return 0; fi
-  mkdir -p "$tools/haproxy"
-  cd "$tools/haproxy"
-  apt-cache show haproxy >/dev/null || { [ "$(id -u)" = 0 ] && apt-get update; }
+# from_debian PACKAGE PROGRAM_DIRECTORY REGEX: only unpacks the package, and the libraries that a base system lacks.
+from_debian() (
+  if has "$1" || [ -x "$tools/$1/$2/$1" ]; then return 0; fi
+  mkdir -p "$tools/$1"
+  cd "$tools/$1"
+  apt-cache show "$1" >/dev/null || { [ "$(id -u)" = 0 ] && apt-get update; }
   # shellcheck disable=SC2046
-  apt-get download haproxy $(apt-cache depends --recurse --important haproxy | grep -E '^lib(lua|opentracing|jemalloc)')
+  apt-get download "$1" $(apt-cache depends --recurse --important "$1" | grep -E "^lib($3)")
   for package in *.deb; do dpkg-deb -x "$package" .; done
   rm -- *.deb
+)
+
+setup_haproxy() {
+  from_debian haproxy usr/sbin 'lua|opentracing|jemalloc'
+}
+
+# create_conda_environment DIRECTORY PACKAGE...
+create_conda_environment() {
+  rm -rf "$1"
+  micromamba create --yes --root-prefix "$tools/micromamba" --prefix "$1" --override-channels -c conda-forge "${@:2}"
 }
 
 # from_conda_forge TOOL "PROGRAM..." PACKAGE...: installs the packages, unless all the programs are available already.
@@ -65,8 +82,7 @@ from_conda_forge() {
   done
   [ -n "$missing" ] || return 0
   has micromamba || { echo "Put these programs on PATH, or install micromamba:$missing"; return 1; }
-  rm -rf "$directory"
-  micromamba create --yes --root-prefix "$tools/micromamba" --prefix "$directory" --override-channels -c conda-forge "$@"
+  create_conda_environment "$directory" "$@"
 }
 
 setup_helm() {
@@ -93,6 +109,35 @@ setup_s3proxy() {
   echo "$artifact" >installed
 }
 
+# from_maven TOOL POM [MAVEN_OPTION...]: copies the dependencies of the POM into the tool's directory "lib".
+from_maven() {
+  local directory=$tools/$1 pom=$2
+  shift 2
+  ! cmp -s "$pom" "$directory/installed" || return 0
+  rm -rf "$directory"
+  mvn -B -q -f "$pom" "$@" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+    -DincludeScope=runtime -DoutputDirectory="$directory/lib"
+  cp "$pom" "$directory/installed"
+}
+
+setup_kafka() {
+  from_maven kafka benchmarks/peers/kafka/pom.xml
+}
+
+setup_kafka_clients() {
+  local sources=chaos-tests/src/test/resources/kafka-applications version
+  for version in 2.8.2 3.9.1 4.4.0; do
+    from_maven "kafka-java-$version" "$sources/java/pom.xml" "-Dkafka.version=$version"
+  done
+  from_maven kafka-spring "$sources/spring/pom.xml"
+  from_npm kafkajs "$sources/node"
+  from_debian kcat usr/bin 'rdkafka|yajl|avro|jansson|snappy'
+  local python=$tools/kafka-python packages=(python-confluent-kafka=2.14.0 kafka-python=2.3.0 python-snappy lz4 zstandard)
+  [ "$(cat "$python/installed" 2>/dev/null)" != "${packages[*]}" ] || return 0
+  create_conda_environment "$python" "${packages[@]}"
+  echo "${packages[*]}" >"$python/installed"
+}
+
 setup_chromium() {
   has chromium || has chromium-browser || has google-chrome || has chrome || {
     echo "Install Chromium with the system's package manager (Debian: apt-get install chromium)."
@@ -104,7 +149,7 @@ setup_chromium() {
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium or control-plane." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium, control-plane, kafka or kafka-clients." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.

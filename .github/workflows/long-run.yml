@@ -41,6 +41,8 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/test-host
+      - if: startsWith(matrix.part, 'kafka')
+        run: scripts/setup-tests.sh kafka kafka-clients
       - if: matrix.part != 'deploy'
         run: scripts/verify.sh --strict --no-setup --long --part "$PART"
       # The chart's pods run in network namespaces that only root can connect.

@@ -1,0 +1,89 @@
+package io.argosy.chaos;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Prepares the programs in {@code kafka-applications}. Each method skips the test if its client is not installed. */
+final class KafkaPrograms {
+    static final String NEWEST_JAVA_CLIENT = "java-4.4.0";
+
+    private static final Path SOURCES = TestCluster.homePath("chaos-tests/src/test/resources/kafka-applications");
+    private static final Path TOOLS = TestCluster.homePath("target/tools");
+    private static final Path JAVA_PROGRAMS = Path.of(System.getProperty("java.home"), "bin");
+    private static final String MISSING = "SKIPPED: needs %s; run scripts/setup-tests.sh kafka-clients";
+
+    private KafkaPrograms() {}
+
+    static ProcessBuilder java(String client, String source, String mainClass) throws IOException {
+        String libraries = joinEntries(installed("kafka-" + client).resolve("lib"));
+        Path classes = Files.createDirectories(TestCluster.workPath("kafka-classes", client));
+        RemotingClientProcess.compile(List.of(SOURCES.resolve(source)), libraries, classes);
+        return withJava(new ProcessBuilder(JAVA_PROGRAMS + "/java", mainClass), classes + ":" + libraries);
+    }
+
+    static ProcessBuilder tools() {
+        return withJava(new ProcessBuilder("bash", SOURCES + "/tools.sh"), ApacheKafka.classPath());
+    }
+
+    static ProcessBuilder python(String script) {
+        return new ProcessBuilder(installed("kafka-python") + "/bin/python", "-B", SOURCES + "/python/" + script);
+    }
+
+    static ProcessBuilder kafkaJs() {
+        ProcessBuilder program = new ProcessBuilder("node", SOURCES + "/node/application.js");
+        program.environment().put("NODE_PATH", installed("kafkajs") + "/node_modules");
+        return program;
+    }
+
+    static ProcessBuilder kcat() throws IOException {
+        ProcessBuilder program = new ProcessBuilder("bash", SOURCES + "/kcat.sh");
+        Path unpacked = TOOLS.resolve("kcat/usr");
+        String path = prependToPath(program, unpacked.resolve("bin"));
+        assumeTrue(
+                Stream.of(path.split(":", -1)).anyMatch(directory -> Files.isExecutable(Path.of(directory, "kcat"))),
+                MISSING.formatted("kcat"));
+        if (Files.exists(unpacked)) {
+            program.environment().put("LD_LIBRARY_PATH", joinEntries(unpacked.resolve("lib")));
+        }
+        return program;
+    }
+
+    /** Returns a directory for the output of programs, which is kept with the logs of the servers. */
+    static Path logDirectory(String name) throws IOException {
+        return Files.createDirectories(TestCluster.homePath("chaos-tests/target/cluster-logs", name));
+    }
+
+    private static ProcessBuilder withJava(ProcessBuilder program, String classPath) {
+        prependToPath(program, JAVA_PROGRAMS);
+        program.environment().put("CLASSPATH", classPath);
+        program.environment()
+                .put(
+                        "JDK_JAVA_OPTIONS",
+                        String.join(" ", TestCluster.JVM_FLAGS)
+                                + " -Xmx256m -Dorg.slf4j.simpleLogger.showDateTime=true");
+        return program;
+    }
+
+    private static String prependToPath(ProcessBuilder program, Path directory) {
+        String path = directory + ":" + System.getenv("PATH");
+        program.environment().put("PATH", path);
+        return path;
+    }
+
+    private static Path installed(String tool) {
+        assumeTrue(Files.exists(TOOLS.resolve(tool + "/installed")), MISSING.formatted(tool));
+        return TOOLS.resolve(tool);
+    }
+
+    private static String joinEntries(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(Path::toString).collect(Collectors.joining(":"));
+        }
+    }
+}
