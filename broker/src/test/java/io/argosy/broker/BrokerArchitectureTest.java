@@ -10,6 +10,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.protocol.kafka.KafkaHandlerWiring;
 import io.argosy.broker.protocol.text.TextProtocol;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.raft.LogEntry;
@@ -110,6 +111,26 @@ class BrokerArchitectureTest {
                         RaftNode.class);
         rule.check(CLASSES);
         rule.check(new ClassFileImporter().importPackagesOf(TextProtocol.class));
+    }
+
+    /** Kafka's messages and error codes stay in one package, and its library stays in the tests. */
+    @Test
+    void kafkaProtocolExposesOnlyItsWiringAndUsesNoKafkaLibrary() {
+        classes()
+                .that()
+                .resideInAnyPackage(packages("protocol.kafka"))
+                .and()
+                .areTopLevelClasses()
+                .and()
+                .arePublic()
+                .should()
+                .be(KafkaHandlerWiring.class)
+                .check(CLASSES);
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.apache.kafka..")
+                .check(CLASSES);
     }
 
     /** Components receive the clock, so that tests can control it. The doctor measures the real disk. */

@@ -182,7 +182,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     private Counter rejectionCounter(String method, String reason) {
         return Counter.builder("argosy.refused")
-                .description("Requests that did not succeed. Followers count only sends")
+                .description("Requests that did not succeed. Followers count only sends and Kafka requests")
                 .tag("method", method)
                 .tag("reason", reason)
                 .register(registry);

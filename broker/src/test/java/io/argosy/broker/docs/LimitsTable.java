@@ -37,6 +37,16 @@ final class LimitsTable {
                     "Header size of a remoting request",
                     Unit.BYTES,
                     "server.remoting.RemotingConnection#HEADER_BYTES_MAX"),
+            new Limit("Size of a Kafka request", Unit.BYTES, "broker.protocol.kafka.KafkaConnection#FRAME_BYTES_MAX"),
+            new Limit("Fields in a Kafka request", Unit.COUNT, "broker.protocol.kafka.RequestDecoder#FIELDS_MAX"),
+            new Limit(
+                    "Elements per array in a Kafka request",
+                    Unit.COUNT,
+                    "broker.protocol.kafka.RequestDecoder#ARRAY_ELEMENTS_MAX"),
+            new Limit(
+                    "Size of a Kafka response without its records",
+                    Unit.BYTES,
+                    "broker.protocol.kafka.ResponseEncoder#FIELD_BYTES_MAX"),
             new Limit(
                     "User properties per message, except from remoting producers",
                     Unit.COUNT,

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.kafka;
 
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.route.RouteSource;
@@ -12,6 +13,10 @@ final class KafkaAdmission {
     private KafkaAdmission() {}
 
     static Optional<String> clusterRejection(FeatureLevel features, RouteSource routes) {
+        if (!features.isOn(Feature.KAFKA_PROTOCOL)) {
+            return Optional.of("Kafka clients need feature level " + Feature.KAFKA_PROTOCOL.level()
+                    + "; finish the upgrade of all replicas");
+        }
         if (!routes.remoteBrokerGroups().isEmpty()) {
             return Optional.of("Kafka clients are not supported in a cluster with several broker groups");
         }

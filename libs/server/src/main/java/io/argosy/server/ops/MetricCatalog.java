@@ -159,11 +159,13 @@ public final class MetricCatalog {
             histogram(
                     "argosy_call_latency_seconds",
                     "Time from the arrival of a request to the end of its response, including long polling"
-                            + " (leader only). The method Produce measures batches from Argosy Java producers",
+                            + " (leader only). The method Produce measures batches from Argosy Java producers."
+                            + " Methods that start with Kafka are measured on all replicas",
                     "method"),
             counter(
                     "argosy_refused_total",
-                    "Requests that did not succeed. Followers count only sends. The series for TOO_MANY_REQUESTS,"
+                    "Requests that did not succeed. Followers count only sends and Kafka requests. The method"
+                            + " KafkaConnection counts closed connections. The series for TOO_MANY_REQUESTS,"
                             + " HA_NOT_AVAILABLE and INTERNAL_ERROR start at 0; other reasons appear when they first"
                             + " occur",
                     "method",
