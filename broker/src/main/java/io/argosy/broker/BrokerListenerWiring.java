@@ -1,8 +1,6 @@
 package io.argosy.broker;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderWiring;
-import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.metadata.ClusterMetadataService;
 import io.argosy.broker.leader.metadata.TopicPinner;
@@ -51,7 +49,6 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.route.RouteSource;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,7 +128,7 @@ final class BrokerListenerWiring {
         state.machine().onRoleChange(leaderChanges::onRoleChange);
         addressBook = new ReplicaAddressBook(
                 config, context.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
-        BrokerServices services = services(lifecycle);
+        BrokerServices services = services();
         List<ClientProtocol> protocols = new ArrayList<>();
         context.protocols.forEach(protocol -> protocols.add(protocol.start(services, lifecycle)));
         protocols.add(this::adminService);
@@ -156,16 +153,8 @@ final class BrokerListenerWiring {
                 () -> replica.timers.schedule(0, () -> clientServer.telemetry().closeOnNamespaceChange()));
     }
 
-    private BrokerServices services(ComponentLifecycle lifecycle) {
+    private BrokerServices services() {
         ReplicatedState state = replica.state;
-        BatchReadService batchReader = new BatchReadService(
-                leader.consumeService(),
-                leader.clients(),
-                state,
-                replica.messageLog,
-                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
-                replica.context.nanoClock,
-                "fetch-" + replica.context.self);
         BrokerRoutes ownRoutes = new BrokerRoutes(
                 config.group(),
                 () -> replica.node.status().groupUuid(),
@@ -178,7 +167,7 @@ final class BrokerListenerWiring {
                 config.group(),
                 replica.context.self,
                 leader.api(),
-                lifecycle.add("batch reader", batchReader),
+                leader.batchReader(),
                 clusterMetadata(ownRoutes),
                 state.topics(),
                 state.features(),

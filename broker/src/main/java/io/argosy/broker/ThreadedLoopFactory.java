@@ -1,13 +1,20 @@
 package io.argosy.broker;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderExecutors;
 import io.argosy.broker.leader.leases.ConsumeLoopThread;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.wire.grpc.DaemonThreads;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -23,6 +30,8 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final ExecutorService workers;
+    private final List<ExecutorService> readerPools = new CopyOnWriteArrayList<>();
+    private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
     /**
      * Creates the factory and its worker pool.
@@ -55,7 +64,27 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     }
 
     @Override
+    public Executor newReaderPool(String name) {
+        ExecutorService pool = new ThreadPoolExecutor(
+                WORKERS,
+                WORKERS,
+                0,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.numbered("fetch-" + threadNameSuffix + "-" + name),
+                new ThreadPoolExecutor.DiscardPolicy());
+        readerPools.add(pool);
+        return pool;
+    }
+
+    @Override
+    public double cpuLoad() {
+        return system.getCpuLoad();
+    }
+
+    @Override
     public void close() {
+        readerPools.forEach(ExecutorService::shutdownNow);
         workers.shutdownNow();
     }
 }

@@ -10,6 +10,7 @@ public record MessagingApi(
         EndTransactionApi transactions,
         ReceiveAndAckApi receiveAndAck,
         PullByOffsetApi pulls,
+        RecordReader recordReader,
         ConsumerOffsetApi offsets,
         QueueAssignmentApi assignments,
         GroupMembershipApi members,

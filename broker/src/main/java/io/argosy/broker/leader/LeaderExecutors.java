@@ -18,4 +18,14 @@ public interface LeaderExecutors {
 
     /** Returns the small thread pool for tasks that may block on the state store or encode messages. */
     Executor workers();
+
+    /** Creates a thread pool for reading stored batches. It discards tasks once the broker is stopping. */
+    default Executor newReaderPool(String name) {
+        return workers();
+    }
+
+    /** Returns the machine's CPU load since the last call, from 0 to 1; negative if unknown. */
+    default double cpuLoad() {
+        return -1;
+    }
 }

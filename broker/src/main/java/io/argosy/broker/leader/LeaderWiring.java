@@ -1,16 +1,20 @@
 package io.argosy.broker.leader;
 
+import io.argosy.broker.api.BatchReader;
 import io.argosy.broker.api.EndTransactionApi.StatusCheckEncoder;
 import io.argosy.broker.api.GroupMembershipApi;
 import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.api.QueueAssignmentApi;
 import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupEnvironment;
+import io.argosy.broker.leader.consume.BatchLoader;
+import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
 import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.consume.ProgressLog;
+import io.argosy.broker.leader.consume.RecordReadService;
 import io.argosy.broker.leader.coordinator.GroupCoordinator;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -154,6 +158,7 @@ public final class LeaderWiring {
     private final DeletedResourcePurger purger;
     private final QueueAssignmentCoordinator assignmentCoordinator;
     private final GroupCoordinator groupCoordinator;
+    private final BatchReader batchReader;
     private final MessagingApi api;
     private volatile Optional<DelayedMessageScheduler> delayScheduler = Optional.empty();
 
@@ -338,6 +343,13 @@ public final class LeaderWiring {
                 service::ensureGroupThenRun);
         assignmentCoordinator =
                 new QueueAssignmentCoordinator(state.topics(), groups, topicAccess, leadership, dependencies.timers);
+        BatchLoader loader = new BatchLoader(
+                state,
+                dependencies.log,
+                dependencies.executors::newReaderPool,
+                dependencies.executors::cpuLoad,
+                dependencies.nanoClock);
+        batchReader = new BatchReadService(service, clients, state, loader);
         api = new MessagingApi(
                 new MessagePublisher(proposer, topicResolver, delays, clock),
                 new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
@@ -348,6 +360,13 @@ public final class LeaderWiring {
                 new EndTransactionProcessor(transactionResolver, topicAccess),
                 service.leases(),
                 service.pulls(),
+                new RecordReadService(
+                        state.queues(),
+                        loader,
+                        topicAccess,
+                        leadership,
+                        proposer::confirmLeadership,
+                        dependencies.timers),
                 service.offsets(),
                 assignments(),
                 members(),
@@ -441,6 +460,11 @@ public final class LeaderWiring {
 
     public MetadataLeader metadata() {
         return new LocalMetadataLeader(dependencies.node, leadership, state().topics(), topicResolver);
+    }
+
+    /** Returns the reader of stored batches. It also works on a follower. */
+    public BatchReader batchReader() {
+        return batchReader;
     }
 
     public ReplicatedState state() {

@@ -1,7 +1,5 @@
 package io.argosy.broker.leader.consume;
 
-import static java.util.concurrent.Executors.newFixedThreadPool;
-
 import io.argosy.broker.api.BatchReader;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
@@ -10,93 +8,38 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.consume.RecreatedTopicOffsetGuard.ClientPosition;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
-import io.argosy.broker.state.queue.SavedRowCursor;
-import io.argosy.broker.state.store.LogIndexLruCache;
-import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
-import io.argosy.wire.grpc.DaemonThreads;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.DoubleSupplier;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 
-/**
- * Implements {@link BatchReader} with this replica's queue index, tail cache, saved rows and log files. Committed log
- * entries never change, so followers can serve reads too.
- */
-public final class BatchReadService implements BatchReader, AutoCloseable {
-
-    private static final int THREADS_PER_POOL = 2;
-
-    /** Larger than a read, which also covers the unrelated log entries between the requested ones. */
-    private static final int BUFFER_BYTES = READ_BYTES_MAX + (128 << 10);
-
-    private static final ThreadLocal<ByteBuffer> READ_BUFFER =
-            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
-
+/** Implements {@link BatchReader}. Committed log entries never change, so followers can serve reads too. */
+public final class BatchReadService implements BatchReader {
     private static final int RANGES_PER_READ_MIN = 8;
     private static final int RANGES_PER_READ_MAX = 1024;
 
     private final ConsumeService consumeService;
     private final ClientRegistry clients;
     private final ReplicatedState state;
-    private final MessageLog log;
-    private final LongSupplier nanoClock;
-    private final ExecutorService tailWorkers;
-    private final ExecutorService diskWorkers;
-    private final BacklogReadThrottle throttle;
-    private final ParkedFetchRegistry waiters = new ParkedFetchRegistry();
-    private final LogIndexLruCache<LogEntry> entryCache = FetchDiskReader.newCache();
-    private final Set<ReadSession> sessions = ConcurrentHashMap.newKeySet();
+    private final BatchLoader loader;
 
-    /** @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown */
     public BatchReadService(
-            ConsumeService consumeService,
-            ClientRegistry clients,
-            ReplicatedState state,
-            MessageLog log,
-            DoubleSupplier cpuLoad,
-            LongSupplier nanoClock,
-            String threadPrefix) {
+            ConsumeService consumeService, ClientRegistry clients, ReplicatedState state, BatchLoader loader) {
         this.consumeService = consumeService;
         this.clients = clients;
         this.state = state;
-        this.log = log;
-        this.nanoClock = nanoClock;
-        tailWorkers = newFixedThreadPool(THREADS_PER_POOL, DaemonThreads.numbered(threadPrefix + "-tail"));
-        diskWorkers = newFixedThreadPool(THREADS_PER_POOL, DaemonThreads.numbered(threadPrefix + "-disk"));
-        LongSupplier diskSessions = () ->
-                sessions.stream().filter(session -> session.lastReadFromDisk).count();
-        throttle = new BacklogReadThrottle(cpuLoad, state.queues()::appendedCount, diskSessions, nanoClock);
-        state.queues().addAppendListener(waiters);
-        state.topics().onChange(change -> {
-            if (change instanceof TopicCatalog.Change.Deleted) {
-                submit(tailWorkers, () -> waiters.wakeTopics(this::isDeleted));
-            }
-        });
+        this.loader = loader;
     }
 
     @Override
     public Session openSession() {
-        ReadSession session = new ReadSession();
-        sessions.add(session);
-        return session;
+        return new ReadSession();
     }
 
     @Override
@@ -109,43 +52,15 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         return consumeService.pauseOf(group).isPresent();
     }
 
-    @Override
-    public void close() {
-        tailWorkers.shutdownNow();
-        diskWorkers.shutdownNow();
-    }
-
-    private boolean isDeleted(int topicId) {
-        return state.topics().topic(topicId).isEmpty();
-    }
-
-    private static void submit(ExecutorService workers, Runnable task) {
-        try {
-            workers.execute(task);
-        } catch (RejectedExecutionException e) {
-            // The broker is stopping. Its port is closed, and clients move to other replicas.
-            assert workers.isShutdown();
-        }
-    }
-
     private final class ReadSession implements Session {
+        final BatchLoader.Reader batches = loader.openReader();
 
-        /** Whether the last read needed the disk, so that the next task runs on a disk thread. */
-        volatile boolean lastReadFromDisk;
         /** The moving average of a range's size in a response, to estimate how many ranges the next read needs. */
         int averageRangeBytes = 16 << 10;
 
         @Override
         public void execute(Runnable task) {
-            if (!lastReadFromDisk) {
-                submit(tailWorkers, task);
-                return;
-            }
-            submit(diskWorkers, () -> {
-                long startNanos = nanoClock.getAsLong();
-                task.run();
-                LockSupport.parkNanos(this, throttle.pauseNanos(nanoClock.getAsLong() - startNanos));
-            });
+            batches.execute(task);
         }
 
         @Override
@@ -172,7 +87,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
         @Override
         public void close() {
-            sessions.remove(this);
+            batches.close();
         }
     }
 
@@ -225,50 +140,30 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         }
 
         private Optional<Result> load(List<ConsecutiveMessageRange> ranges, int bytesMax, Sink sink, Bounds bounds) {
-            var disk = new FetchDiskReader(
-                    ranges, reader.entryCache, indexes -> reader.log.readScattered(indexes, READ_BUFFER.get()));
-            var saved = new SavedRowCursor(reader.state.savedMessages(), topicId, queueId, ranges, bytesMax);
-            boolean neededDisk = false;
+            BatchLoader.Read read = session.batches.read(topicId, queueId, ranges, bytesMax);
             int count = 0;
             int bytes = 0;
             for (; count < ranges.size() && (count == 0 || (bytes < bytesMax && sink.omittedCount() == 0)); count++) {
-                ConsecutiveMessageRange range = ranges.get(count);
-                Function<LogEntry, MessageEntry> view = stored -> MessageEntry.of(stored, range.firstOrdinal());
-                Optional<MessageEntry> entry =
-                        reader.log.cachedEntry(range.logIndex()).map(view);
-                if (entry.isEmpty() && session.lastReadFromDisk) {
-                    neededDisk = true;
-                    entry = saved.rowOf(range).map(row -> MessageEntry.of(row.payload()));
-                    entry = entry.isPresent() ? entry : disk.entryOf(count).map(view);
-                }
+                Optional<MessageEntry> entry = read.entryAt(count);
                 if (entry.isEmpty() || (count > 0 && bytes + entry.get().sizeBytes() > bytesMax)) {
                     break;
                 }
-                bytes += sink.add(range, entry.get());
+                bytes += sink.add(ranges.get(count), entry.get());
             }
-            session.lastReadFromDisk = neededDisk || count == 0;
+            session.batches.usesDisk = read.neededDisk() || count == 0;
             if (count == 0) {
                 return Optional.empty(); // The first entry is not in memory, and this thread must not read the disk.
             }
             session.averageRangeBytes = Math.max(1, (3 * session.averageRangeBytes + bytes / count) / 4);
             long nextOffset = ranges.get(count - 1).endOffset() - sink.omittedCount();
-            if (neededDisk) {
-                reader.throttle.recordSent(nextOffset - offset);
-            }
+            read.recordSent(nextOffset - offset);
             position.recordRead(offset, nextOffset);
-            return Optional.of(new Result(Optional.empty(), nextOffset, bounds, neededDisk));
+            return Optional.of(new Result(Optional.empty(), nextOffset, bounds, read.neededDisk()));
         }
 
         @Override
         public Runnable awaitAppend(Runnable callback) {
-            session.lastReadFromDisk = false; // The next messages will be in the tail cache.
-            Runnable cancel = reader.waiters.add(topicId, queueId, callback);
-            // A message may have arrived since the read.
-            if (reader.state.queues().maxOffset(topicId, queueId) > offset || reader.isDeleted(topicId)) {
-                cancel.run();
-                callback.run();
-            }
-            return cancel;
+            return session.batches.awaitAppend(topicId, queueId, offset, callback);
         }
 
         private Bounds bounds() {

@@ -6,7 +6,7 @@
  *
  * <p>{@link ConsumeService} assembles {@link ReceiveAndAckService}, {@link PullService} and {@link OffsetService}. Requests arrive on any
  * thread and are decided on the event loop. Workers look up and read messages, and complete the requests that return
- * them. {@link BatchReadService} has its own threads, and also serves followers.
+ * them. {@link BatchLoader} has its own threads, and also serves followers.
  * This package knows no client protocol, connections or forwarding.
  */
 @NullMarked

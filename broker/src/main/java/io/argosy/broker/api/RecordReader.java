@@ -1,0 +1,87 @@
+package io.argosy.broker.api;
+
+import io.argosy.broker.api.BatchReader.Bounds;
+import io.argosy.broker.state.queue.FetchedRecordBatch;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads many queues as Kafka record batches, and looks up offsets by record time. Results are in the order of the request.
+ * Clients move their position because of an offset or an error, so both are reported only after a quorum has confirmed
+ * the leader. Batches need no confirmation, because committed messages never change.
+ */
+public interface RecordReader {
+    Session openSession();
+
+    /** The requests of one connection. A request may start only after the previous one has ended. */
+    interface Session extends AutoCloseable {
+        /**
+         * Waits until enough bytes are available, a queue has an error, the leader changes or the time is up. Then passes
+         * whole batches to the sink. The first is exempt from the byte limits, so that the client always makes progress.
+         * A queue's first batch can begin before the requested offset.
+         *
+         * @return the action that ends the wait early
+         */
+        Runnable fetch(Caller caller, Request request, Sink sink, Completion<List<QueueResult>> completion);
+
+        void findOffsets(Caller caller, List<OffsetQuery> queries, Completion<List<OffsetResult>> completion);
+
+        @Override
+        void close();
+    }
+
+    /** @param bytesMin compared with the stored size of the messages, which differs a little from their fetched size */
+    record Request(List<QueueRead> queues, int bytesMin, int bytesMax, Duration waitMax) {}
+
+    record QueueRead(QueueName queue, long offset, int bytesMax) {}
+
+    /** Collects the batches of a response. One thread calls it at a time. */
+    interface Sink {
+        /** Returns the size of a response for which the broker has memory now. */
+        int bytesMax();
+
+        /**
+         * Copies a queue's batches, which are valid only during this call. It succeeds at most once for each queue.
+         *
+         * @param position the queue's position in the request
+         * @return false if there is no memory for them
+         */
+        boolean add(int position, List<FetchedRecordBatch> batches, int sizeBytes);
+    }
+
+    /**
+     * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code NOT_FOUND} if the topic lacks the queue,
+     *     {@code HA_NOT_AVAILABLE} if this replica cannot read the log entry, or an error of the topic
+     */
+    record QueueResult(Optional<BrokerError> error, Bounds bounds) {}
+
+    /** The offset that a query looks for. */
+    enum Target {
+        START,
+        END,
+        /** The first message whose record time is at least the query's time. */
+        TIME,
+        /** The first message with the highest record time. */
+        HIGHEST_TIME
+    }
+
+    /** @param timeMillis used only for {@link Target#TIME}, and then not negative */
+    record OffsetQuery(QueueName queue, Target target, long timeMillis) {}
+
+    /**
+     * @param offset -1 if no message matches
+     * @param timeMillis the message's record time; -1 unless a search by time has found one
+     */
+    record OffsetResult(Optional<BrokerError> error, long offset, long timeMillis) {
+        public static final OffsetResult NONE = of(-1, -1);
+
+        public static OffsetResult of(long offset, long timeMillis) {
+            return new OffsetResult(Optional.empty(), offset, timeMillis);
+        }
+
+        public static OffsetResult failed(BrokerError error) {
+            return new OffsetResult(Optional.of(error), -1, -1);
+        }
+    }
+}

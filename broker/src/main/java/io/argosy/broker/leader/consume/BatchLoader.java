@@ -1,0 +1,165 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BatchReader;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.SavedRowCursor;
+import io.argosy.broker.state.store.LogIndexLruCache;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Loads stored batches from this replica's tail cache, saved rows and log files, and wakes the readers that wait for new
+ * ones. Readers that need the disk run on their own threads, and are throttled in favor of producers. Thread-safe.
+ */
+public final class BatchLoader {
+    /** Larger than a read, which also covers the unrelated log entries between the requested ones. */
+    private static final int BUFFER_BYTES = BatchReader.READ_BYTES_MAX + (128 << 10);
+
+    private static final ThreadLocal<ByteBuffer> READ_BUFFER =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BUFFER_BYTES));
+
+    private final ReplicatedState state;
+    private final MessageLog log;
+    private final LongSupplier nanoClock;
+    private final Executor tailWorkers;
+    private final Executor diskWorkers;
+    private final BacklogReadThrottle throttle;
+    private final ParkedFetchRegistry waiters = new ParkedFetchRegistry();
+    private final LogIndexLruCache<LogEntry> entryCache = FetchDiskReader.newCache();
+    private final Set<Reader> readers = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param newPool creates the thread pool with the given name
+     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
+     */
+    public BatchLoader(
+            ReplicatedState state,
+            MessageLog log,
+            Function<String, Executor> newPool,
+            DoubleSupplier cpuLoad,
+            LongSupplier nanoClock) {
+        this.state = state;
+        this.log = log;
+        this.nanoClock = nanoClock;
+        tailWorkers = newPool.apply("tail");
+        diskWorkers = newPool.apply("disk");
+        LongSupplier diskReaders =
+                () -> readers.stream().filter(reader -> reader.usesDisk).count();
+        throttle = new BacklogReadThrottle(cpuLoad, state.queues()::appendedCount, diskReaders, nanoClock);
+        state.queues().addAppendListener(waiters);
+        state.topics().onChange(change -> {
+            if (change instanceof TopicCatalog.Change.Deleted && !readers.isEmpty()) {
+                tailWorkers.execute(() -> waiters.wakeTopics(this::isDeleted));
+            }
+        });
+    }
+
+    Reader openReader() {
+        Reader reader = new Reader();
+        readers.add(reader);
+        return reader;
+    }
+
+    private boolean isDeleted(int topicId) {
+        return state.topics().topic(topicId).isEmpty();
+    }
+
+    /** The reads of one client connection or stream. Only one of its tasks may read at a time. */
+    final class Reader {
+        /** Whether tasks run on a disk thread. A task that sets it must end without reading again. */
+        volatile boolean usesDisk;
+
+        void execute(Runnable task) {
+            if (!usesDisk) {
+                tailWorkers.execute(task);
+                return;
+            }
+            diskWorkers.execute(() -> {
+                long startNanos = nanoClock.getAsLong();
+                task.run();
+                LockSupport.parkNanos(this, throttle.pauseNanos(nanoClock.getAsLong() - startNanos));
+            });
+        }
+
+        /** Starts a read. Its batches are valid only until the thread starts another, which reuses the buffer. */
+        Read read(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, int bytesMax) {
+            return new Read(
+                    ranges, new SavedRowCursor(state.savedMessages(), topicId, queueId, ranges, bytesMax), usesDisk);
+        }
+
+        /** Waits for the message at the offset, as {@link BatchReader.Cursor#awaitAppend} describes. */
+        Runnable awaitAppend(int topicId, int queueId, long offset, Runnable callback) {
+            usesDisk = false; // The next messages will be in the tail cache.
+            Runnable cancel = waiters.add(topicId, queueId, callback);
+            // A message may have arrived since the read.
+            if (state.queues().maxOffset(topicId, queueId) > offset || isDeleted(topicId)) {
+                cancel.run();
+                callback.run();
+            }
+            return cancel;
+        }
+
+        void close() {
+            readers.remove(this);
+        }
+    }
+
+    /** One read of consecutive ranges of a queue. */
+    final class Read {
+        private final List<ConsecutiveMessageRange> ranges;
+        private final SavedRowCursor saved;
+        private final FetchDiskReader disk;
+        private final boolean mayUseDisk;
+        private boolean neededDisk;
+
+        private Read(List<ConsecutiveMessageRange> ranges, SavedRowCursor saved, boolean mayUseDisk) {
+            this.ranges = ranges;
+            this.saved = saved;
+            this.disk =
+                    new FetchDiskReader(ranges, entryCache, indexes -> log.readScattered(indexes, READ_BUFFER.get()));
+            this.mayUseDisk = mayUseDisk;
+        }
+
+        /**
+         * Returns the batch of the range at the list position, which must increase with each call. Fails as
+         * {@link MessageLog} does.
+         *
+         * @return empty if the read must end before this range. For the first range, that means it needs a disk thread
+         */
+        Optional<MessageEntry> entryAt(int position) {
+            ConsecutiveMessageRange range = ranges.get(position);
+            Function<LogEntry, MessageEntry> view = stored -> MessageEntry.of(stored, range.firstOrdinal());
+            Optional<MessageEntry> cached = log.cachedEntry(range.logIndex()).map(view);
+            if (cached.isPresent() || !mayUseDisk) {
+                return cached;
+            }
+            neededDisk = true;
+            return saved.rowOf(range)
+                    .map(row -> MessageEntry.of(row.payload()))
+                    .or(() -> disk.entryOf(position).map(view));
+        }
+
+        boolean neededDisk() {
+            return neededDisk;
+        }
+
+        void recordSent(long messages) {
+            if (neededDisk) {
+                throttle.recordSent(messages);
+            }
+        }
+    }
+}

@@ -1,0 +1,386 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BatchReader.Bounds;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.ReadLimits;
+import io.argosy.broker.api.RecordReader;
+import io.argosy.broker.api.RecordReader.QueueRead;
+import io.argosy.broker.api.RecordReader.QueueResult;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.QueueIndex;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * One fetch from many queues. It first waits, using only the queue index and no response memory, and then reads each
+ * queue once. Any thread may {@link #wake} it; its steps run one at a time on reader threads.
+ */
+final class RecordFetch {
+    /** How long a fetch waits for an election to end, so that the client can be told the new leader. */
+    static final long ELECTION_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    static final long MEMORY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Bounds the work of a response whose size does not: reads from disk, and reads of a batch that is too large. */
+    static final int COSTLY_READS_MAX = 64;
+
+    private static final int RANGES_PER_QUEUE_MAX = 4096;
+    private static final int UNKNOWN = -1;
+    private static final BrokerError OUT_OF_RANGE =
+            new BrokerError(ErrorCode.OFFSET_NOT_FOUND, "the offset is out of range");
+
+    private enum Confirmation {
+        NOT_REQUESTED,
+        PENDING,
+        CONFIRMED,
+        FAILED
+    }
+
+    private static final class QueueState {
+        final QueueRead request;
+        int topicId = UNKNOWN;
+        Bounds bounds = Bounds.NONE;
+        Optional<BrokerError> error = Optional.empty();
+
+        /** The total size of the queue's messages below the requested offset. */
+        long bytesBefore = UNKNOWN;
+
+        QueueState(QueueRead request) {
+            this.request = request;
+        }
+
+        int id() {
+            return request.queue().queueId();
+        }
+
+        boolean hasMessages() {
+            return error.isEmpty() && request.offset() < bounds.maxOffset();
+        }
+    }
+
+    private final RecordReadService service;
+    private final RecordReadService.ReadSession session;
+    private final QueueIndex index;
+    private final Caller caller;
+    private final RecordReader.Request request;
+    private final RecordReader.Sink sink;
+    private final Completion<List<QueueResult>> completion;
+    private final List<QueueState> queues;
+
+    /** Above 0 while a step is scheduled or running, and permanently once the fetch has ended. */
+    private final AtomicInteger wakeCount = new AtomicInteger();
+
+    private volatile Confirmation confirmation = Confirmation.NOT_REQUESTED;
+    private volatile boolean waitStopped;
+    private long waitUntilNanos;
+    private final List<Runnable> waitCancellations = new ArrayList<>();
+    private boolean ended;
+
+    // The progress of reading.
+    private boolean reading;
+    private int firstPosition;
+    private int visitedCount;
+    private int bytesMax;
+    private int bytes;
+    private int costlyReads;
+    private boolean neededDisk;
+
+    RecordFetch(
+            RecordReadService service,
+            RecordReadService.ReadSession session,
+            Caller caller,
+            RecordReader.Request request,
+            RecordReader.Sink sink,
+            Completion<List<QueueResult>> completion) {
+        this.service = service;
+        this.session = session;
+        this.index = service.queues;
+        this.caller = caller;
+        this.request = request;
+        this.sink = sink;
+        this.completion = completion;
+        this.queues = request.queues().stream().map(QueueState::new).toList();
+        this.waitUntilNanos =
+                service.timers.nanoTime() + Math.min(request.waitMax().toNanos(), ReadLimits.WAIT_MAX.toNanos());
+    }
+
+    void wake() {
+        if (wakeCount.getAndIncrement() == 0) {
+            session.batches.execute(this::run);
+        }
+    }
+
+    void stopWaiting() {
+        waitStopped = true;
+        wake();
+    }
+
+    private void run() {
+        int wakes = wakeCount.get();
+        cancelWaits();
+        try {
+            step();
+        } catch (RuntimeException e) {
+            end(() -> completion.reject(RecordReadService.errorOf(e, caller)));
+        }
+        if (!ended && wakeCount.addAndGet(-wakes) > 0) {
+            session.batches.execute(this::run);
+        }
+    }
+
+    private void step() {
+        LeadershipView.View view = service.leadership.view();
+        if (completion.isCancelled()) {
+            end(() -> {});
+        } else if (reading) {
+            readQueues();
+        } else if (view.leader().isEmpty() && remainingNanos() > 0) {
+            waitUntilNanos = service.timers.nanoTime() + Math.min(remainingNanos(), ELECTION_WAIT_NANOS);
+            wakeAfter(remainingNanos());
+        } else if (!view.isLeader() || confirmation == Confirmation.FAILED) {
+            end(completion::notLeader);
+        } else {
+            readOrWait();
+        }
+    }
+
+    private void readOrWait() {
+        // Only a confirmation that precedes the check proves that the checked state is current.
+        boolean confirmed = confirmation == Confirmation.CONFIRMED;
+        boolean hasErrors = checkQueues();
+        if (hasErrors && !confirmed) {
+            requestConfirmation();
+        } else if (hasErrors || queues.isEmpty() || remainingNanos() <= 0 || hasEnoughBytes()) {
+            startReading();
+        } else {
+            awaitMessages();
+        }
+    }
+
+    private void requestConfirmation() {
+        if (confirmation == Confirmation.NOT_REQUESTED) {
+            confirmation = Confirmation.PENDING;
+            service.confirmLeadership(confirmed -> {
+                confirmation = confirmed ? Confirmation.CONFIRMED : Confirmation.FAILED;
+                wake();
+            });
+        }
+    }
+
+    /** Returns whether a queue has an error. It runs after every wait, during which a permission can be revoked. */
+    private boolean checkQueues() {
+        var topics = new AuthorizedTopicLookup(service.topicAccess, caller, Use.READ);
+        boolean hasErrors = false;
+        for (QueueState queue : queues) {
+            try {
+                queue.error = check(queue, topics.topicIdOf(queue.request.queue()));
+            } catch (BrokerError error) {
+                queue.error = Optional.of(error);
+            }
+            hasErrors |= queue.error.isPresent();
+        }
+        return hasErrors;
+    }
+
+    private Optional<BrokerError> check(QueueState queue, int topicId) {
+        // The offset must not be applied to a topic that was re-created during the wait.
+        queue.topicId = queue.topicId == UNKNOWN ? topicId : queue.topicId;
+        queue.bounds =
+                new Bounds(index.minOffset(queue.topicId, queue.id()), index.maxOffset(queue.topicId, queue.id()));
+        if (service.isDeleted(queue.topicId)) {
+            return Optional.of(RecordReadService.TOPIC_DELETED);
+        }
+        long offset = queue.request.offset();
+        return offset < queue.bounds.minOffset() || offset > queue.bounds.maxOffset()
+                ? Optional.of(OUT_OF_RANGE)
+                : Optional.empty();
+    }
+
+    private boolean hasEnoughBytes() {
+        long missing = Math.min(request.bytesMin(), request.bytesMax());
+        for (int i = 0; i < queues.size() && missing > 0; i++) {
+            if (queues.get(i).hasMessages()) {
+                missing -= missing == 1 ? 1 : availableBytes(queues.get(i));
+            }
+        }
+        return missing <= 0;
+    }
+
+    private long availableBytes(QueueState queue) {
+        if (queue.bytesBefore == UNKNOWN) {
+            var first = index.locate(queue.topicId, queue.id(), queue.request.offset(), 1);
+            if (first.isEmpty() || !first.get(0).hasSize()) {
+                return Integer.MAX_VALUE; // The size is unknown, and a backlog must not wait.
+            }
+            queue.bytesBefore = first.get(0).cumulativeBytesAtStart();
+        }
+        long stored = index.cumulativeQueueBytes(queue.topicId, queue.id()) - queue.bytesBefore;
+        return Math.max(1, Math.min(stored, queue.request.bytesMax()));
+    }
+
+    private void awaitMessages() {
+        Runnable wake = this::wake;
+        Set<Long> awaited = new HashSet<>();
+        for (QueueState queue : queues) {
+            if (awaited.add((long) queue.topicId << 32 | queue.id())) {
+                waitCancellations.add(
+                        session.batches.awaitAppend(queue.topicId, queue.id(), queue.bounds.maxOffset(), wake));
+            }
+        }
+        wakeAfter(remainingNanos());
+    }
+
+    private void startReading() {
+        reading = true;
+        visitedCount = 0;
+        costlyReads = 0;
+        bytesMax = Math.max(0, Math.min(request.bytesMax(), sink.bytesMax()));
+        session.nextQueue.ifPresent(next -> firstPosition = Math.max(
+                0, request.queues().stream().map(QueueRead::queue).toList().indexOf(next)));
+        readQueues();
+    }
+
+    /** What follows the read of one queue. */
+    private enum Next {
+        CONTINUE,
+        YIELD,
+        REPEAT_ON_DISK_THREAD,
+        RESPONSE_FULL,
+        NO_MEMORY
+    }
+
+    private void readQueues() {
+        while (visitedCount < queues.size()) {
+            int position = (firstPosition + visitedCount) % queues.size();
+            QueueState queue = queues.get(position);
+            switch (queue.hasMessages() ? tryRead(queue, position) : Next.CONTINUE) {
+                case CONTINUE -> {
+                    visitedCount++;
+                    continue;
+                }
+                case YIELD -> {
+                    visitedCount++;
+                    wake();
+                }
+                case REPEAT_ON_DISK_THREAD -> {
+                    session.batches.usesDisk = true;
+                    wake();
+                }
+                // A client that sets the limit also chooses the order, as with Kafka.
+                case RESPONSE_FULL ->
+                    complete(
+                            bytesMax < request.bytesMax() || costlyReads >= COSTLY_READS_MAX
+                                    ? Optional.of(queue.request.queue())
+                                    : Optional.empty());
+                case NO_MEMORY -> {
+                    if (bytes == 0 && remainingNanos() > 0) {
+                        reading = false;
+                        wakeAfter(Math.min(remainingNanos(), MEMORY_RETRY_NANOS));
+                    } else {
+                        complete(Optional.of(queue.request.queue()));
+                    }
+                }
+            }
+            return;
+        }
+        complete(Optional.empty());
+    }
+
+    private Next tryRead(QueueState queue, int position) {
+        if (costlyReads >= COSTLY_READS_MAX || (bytes > 0 && bytes >= bytesMax)) {
+            return Next.RESPONSE_FULL;
+        }
+        try {
+            return read(queue, position);
+        } catch (RuntimeException e) {
+            queue.error = Optional.of(RecordReadService.errorOf(e, caller));
+            costlyReads++;
+            return Next.YIELD;
+        }
+    }
+
+    private Next read(QueueState queue, int position) {
+        long offset = queue.request.offset();
+        int limit = Math.max(0, Math.min(queue.request.bytesMax(), bytesMax - bytes));
+        int messagesMax = (int) Math.min(Integer.MAX_VALUE, queue.bounds.maxOffset() - offset);
+        var ranges = index.locate(queue.topicId, queue.id(), offset, messagesMax, RANGES_PER_QUEUE_MAX, limit);
+        BatchLoader.Read read = session.batches.read(queue.topicId, queue.id(), ranges, limit);
+        List<FetchedRecordBatch> batches = new ArrayList<>();
+        int size = 0;
+        long end = offset;
+        // The client would skip a gap, which follows a partly converted range or is left by a concurrent trim.
+        for (int i = 0; i < ranges.size() && ranges.get(i).baseOffset() == end; i++) {
+            Optional<MessageEntry> entry = read.entryAt(i);
+            if (entry.isEmpty()) {
+                if (i == 0) {
+                    return Next.REPEAT_ON_DISK_THREAD;
+                }
+                break;
+            }
+            FetchedRecordBatch batch = entry.get().toRecordBatch(ranges.get(i), Math.max(0, limit - size));
+            if (bytes + size > 0 && batch.sizeBytes() > limit - size) {
+                break;
+            }
+            batches.add(batch);
+            size += batch.sizeBytes();
+            end = batch.endOffset();
+        }
+        neededDisk |= read.neededDisk();
+        if (size == 0 && bytes > 0 && limit < queue.request.bytesMax()) {
+            return Next.RESPONSE_FULL;
+        }
+        if (size > 0 && !sink.add(position, batches, size)) {
+            return Next.NO_MEMORY;
+        }
+        bytes += size;
+        read.recordSent(end - offset);
+        if (size > 0 && !read.neededDisk()) {
+            return Next.CONTINUE;
+        }
+        costlyReads++;
+        return Next.YIELD;
+    }
+
+    private void complete(Optional<QueueName> nextQueue) {
+        session.nextQueue = nextQueue;
+        session.batches.usesDisk = neededDisk;
+        end(() -> completion.complete(queues.stream()
+                .map(queue -> new QueueResult(queue.error, queue.bounds))
+                .toList()));
+    }
+
+    /** Releases the session before it responds, because the response lets the next request start. */
+    private void end(Runnable respond) {
+        if (!ended) {
+            ended = true;
+            cancelWaits();
+            session.currentFetch = Optional.empty();
+        }
+        respond.run();
+    }
+
+    private long remainingNanos() {
+        return waitStopped ? 0 : waitUntilNanos - service.timers.nanoTime();
+    }
+
+    private void wakeAfter(long delayNanos) {
+        waitCancellations.add(service.timers.schedule(delayNanos, this::wake)::cancel);
+    }
+
+    private void cancelWaits() {
+        waitCancellations.forEach(Runnable::run);
+        waitCancellations.clear();
+    }
+}
