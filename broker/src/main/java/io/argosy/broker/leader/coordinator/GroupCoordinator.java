@@ -70,7 +70,10 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     private final BiConsumer<String, String> onUsed;
     private final GroupOffsets groupOffsets;
     private final Map<String, RebalancingGroup> groups = new ConcurrentHashMap<>();
-    private long term = NOT_LEADING;
+
+    /** The term whose members are loaded. */
+    private volatile long term = NOT_LEADING;
+
     private long memberCount;
 
     /** @param onUsed gets the user and the name when Kafka consumers are the only consumers of a consumer group */
@@ -264,7 +267,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         if (current == term) {
             return;
         }
-        term = current;
+
         for (RebalancingGroup group : groups.values()) {
             group.members().forEach(member -> clients.removeKafkaMember(keyOf(member), DepartureKind.NONE));
             group.close();
@@ -280,6 +283,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                             .isEmpty())
                     .forEach(name -> groups.put(name, load(name)));
         }
+        term = current;
     }
 
     /** A session can outlast the registry's expiry, and a subscribed topic can be created without a rebalance. */
@@ -311,7 +315,11 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
 
     @Override
     public boolean isConsuming(String group, String topic) {
-        return topicsOf(group).contains(topic);
+        // Requests that have waited for the election arrive before the members are loaded.
+        return term == dependencies.leadership().view().term()
+                ? topicsOf(group).contains(topic)
+                : dependencies.groupTable().generation(group).members().stream()
+                        .anyMatch(member -> member.profile().topics().contains(topic));
     }
 
     private Set<String> topicsOf(String name) {

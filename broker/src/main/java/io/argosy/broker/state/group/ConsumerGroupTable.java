@@ -643,7 +643,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress(), false);
             queues.put(ref.queueId(), queue);
             queue.apply(change);
-            deletionCounts.onStartOffsetSet(queue.key, queue.progress.firstUnreadOffset());
+            // A Kafka consumer group can subscribe without an offset. That does not make it start at 0.
+            if (queue.progress.resumeOffset().isPresent() || !featureEnabled.test(Feature.KAFKA_PROTOCOL)) {
+                deletionCounts.onStartOffsetSet(queue.key, queue.progress.firstUnreadOffset());
+            }
         } else {
             deletionCounts.beforeProgressChange(queue.key, queue.progress, change);
             queue.apply(change);

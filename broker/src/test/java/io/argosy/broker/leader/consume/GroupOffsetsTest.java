@@ -17,6 +17,7 @@ import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
@@ -155,6 +156,31 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
                 .containsExactly("g");
         assertThat(lag()).isEqualTo(10);
         assertThat(committed()).isEmpty();
+    }
+
+    @Test
+    void messagesDeletedBeforeTheSubscriptionAreNotCountedAsLost() {
+        publish(0, 4);
+        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        stabilize(a);
+        a.commit(-2);
+        publish(0, 1);
+        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        assertThat(leader.groupTable.group("g").orElseThrow().queues())
+                .extracting(queue -> queue.deletedUnreadCount())
+                .containsExactly(1L, 0L);
+    }
+
+    @Test
+    void otherProtocolsAreRejectedBeforeANewLeaderHasLoadedTheMembers() {
+        stabilize(a);
+        isLeader = false;
+        leadershipListeners.forEach(Runnable::run);
+        loop.runUntilIdle();
+        isLeader = true;
+        leader.raft.becomeLeaderInTerm(++term);
+        leadershipListeners.forEach(Runnable::run);
+        assertThat(receive(false).receiveStatusCode()).isEqualTo(Code.FORBIDDEN);
     }
 
     @Test
