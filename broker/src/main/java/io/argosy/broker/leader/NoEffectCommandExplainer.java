@@ -150,12 +150,16 @@ public final class NoEffectCommandExplainer {
                 .map(ClientDescription::clientId)
                 .limit(LISTED_CLIENTS_MAX)
                 .toList();
+        boolean kafka = clients.hasKafkaMembers(group);
         return pulling.isEmpty()
                 ? explainConsumersStillReconnecting(group)
-                : Optional.of("pull consumers of group " + group + " are connected (" + String.join(", ", pulling)
+                : Optional.of((kafka ? "Kafka" : "pull") + " consumers of group " + group + " are connected ("
+                        + String.join(", ", pulling)
                         + ") and would overwrite the new offsets: stop them, run this command again and restart them,"
-                        + " or call seek() in the application. A killed consumer is considered connected for up to 2"
-                        + " minutes");
+                        + " or call seek() in the application. A killed consumer is considered connected "
+                        + (kafka
+                                ? "until its session times out, as is a stopped static member"
+                                : "for up to 2 minutes"));
     }
 
     /** Returns why the consumer group would receive a manually dead-lettered message anyway, if it would. */

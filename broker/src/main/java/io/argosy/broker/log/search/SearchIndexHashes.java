@@ -5,6 +5,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
@@ -179,7 +180,7 @@ final class SearchIndexHashes {
             forEachHash(topicId, queueId, leased.firstOffset(), leased.count(), hashes);
         } else if (change instanceof ProgressChange.Acked acked) {
             forEachHash(topicId, queueId, acked.firstOffset(), acked.count(), hashes);
-        } else if (!(change instanceof ProgressChange.PullCommitted)) {
+        } else if (!(change instanceof ProgressChange.PullCommitted || change instanceof CommittedOffset)) {
             hashes.accept(ofQueue(topicId, queueId));
         }
     }

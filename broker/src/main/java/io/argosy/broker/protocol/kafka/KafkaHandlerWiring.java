@@ -30,6 +30,14 @@ public final class KafkaHandlerWiring {
 
     private static KafkaHandlerTable handlers(BrokerServices services, ComponentLifecycle lifecycle) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
+        var members = new GroupMembershipHandler(services.api().groups());
+        handlers.add(JoinGroup.API, members::join);
+        handlers.add(SyncGroup.API, members::sync);
+        handlers.add(Heartbeat.API, members::heartbeat);
+        handlers.add(LeaveGroup.API, members::leave);
+        var groupOffsets = new GroupOffsetHandler(services.api().groups(), services.metadata());
+        handlers.add(OffsetCommit.API, groupOffsets::commit);
+        handlers.add(OffsetFetch.API, groupOffsets::fetch);
         return handlers;
     }
 }

@@ -267,8 +267,8 @@
  * further parts                       each a whole PUBLISH_RECORDS command with the same topic and time
  * </pre>
  *
- * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
- * {@code io.argosy.broker.state.group}.
+ * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP, FORGET_TOPIC and
+ * STORE_GENERATION are laid out in {@code io.argosy.broker.state.group}.
  */
 @NullMarked
 package io.argosy.broker.state.command;

@@ -1,0 +1,81 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupError;
+import java.util.function.Function;
+
+/**
+ * Encodes the outcome of a request to the group coordinator. Every temporary fault is NOT_COORDINATOR, the only code
+ * that all clients retry in all six requests.
+ */
+final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
+    private final KafkaCall<R> call;
+    private final Function<T, R> success;
+    private final Function<KafkaError, R> failure;
+    private volatile boolean endedEarly;
+
+    CoordinatorCompletion(KafkaCall<R> call, Function<T, R> success, Function<KafkaError, R> failure) {
+        this.call = call;
+        this.success = success;
+        this.failure = failure;
+    }
+
+    /** Ends a request that waits for other members when its connection begins to close. It then counts as cancelled. */
+    void endOnDrain() {
+        call.onDrain(() -> {
+            endedEarly = true;
+            notLeader();
+        });
+    }
+
+    @Override
+    public void complete(T result) {
+        call.respond(success.apply(result));
+    }
+
+    @Override
+    public void reject(GroupError error) {
+        call.respond(failure.apply(report(call, error)));
+    }
+
+    /** Logs the error unless it is part of every rebalance, and returns its code. */
+    static KafkaError report(KafkaCall<?> call, GroupError error) {
+        KafkaError code = switch (error.reason()) {
+            case UNKNOWN_MEMBER -> KafkaError.UNKNOWN_MEMBER_ID;
+            case STALE_GENERATION -> KafkaError.ILLEGAL_GENERATION;
+            case REBALANCING -> KafkaError.REBALANCE_IN_PROGRESS;
+            case FENCED -> KafkaError.FENCED_INSTANCE_ID;
+            case INCOMPATIBLE_PROTOCOL -> KafkaError.INCONSISTENT_GROUP_PROTOCOL;
+            case ILLEGAL_SESSION_TIMEOUT -> KafkaError.INVALID_SESSION_TIMEOUT;
+            case GROUP_FULL -> KafkaError.GROUP_MAX_SIZE_REACHED;
+        };
+        return code == KafkaError.REBALANCE_IN_PROGRESS ? code : call.rejected(code, error.text());
+    }
+
+    @Override
+    public void reject(BrokerError error) {
+        KafkaError code = switch (error.code()) {
+            case ILLEGAL_CONSUMER_GROUP -> KafkaError.INVALID_GROUP_ID;
+            case UNAUTHORIZED, FORBIDDEN -> KafkaError.GROUP_AUTHORIZATION_FAILED;
+            case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
+            default -> KafkaError.NOT_COORDINATOR;
+        };
+        call.respond(failure.apply(call.rejected(code, error.text())));
+    }
+
+    @Override
+    public void notLeader() {
+        call.respond(failure.apply(KafkaError.NOT_COORDINATOR));
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return endedEarly || call.isCancelled();
+    }
+
+    @Override
+    public void onCancel(Runnable action) {
+        call.onCancel(action);
+    }
+}
