@@ -38,6 +38,8 @@ public final class KafkaHandlerWiring {
         var groupOffsets = new GroupOffsetHandler(services.api().groups(), services.metadata());
         handlers.add(OffsetCommit.API, groupOffsets::commit);
         handlers.add(OffsetFetch.API, groupOffsets::fetch);
+        handlers.add(Fetch.API, (request, call) -> new FetchHandler(services, request, call).start());
+        handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(services, request, call).start());
         return handlers;
     }
 }

@@ -1,0 +1,205 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.BatchReader.Bounds;
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.RecordReader;
+import io.argosy.broker.api.RecordReader.QueueRead;
+import io.argosy.broker.api.RecordReader.QueueResult;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Handles one Fetch request. Each batch is copied once, from the log's cache or read buffer into a network buffer. Session
+ * ID 0 declines a fetch session, so every request names all its partitions. Both isolation levels read the same records,
+ * because a message gets its offset only when its transaction commits.
+ */
+final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implements RecordReader.Sink {
+    private static final int RESPONSE_BYTES_MAX = 8 << 20;
+
+    /** A response may use an eighth of the free response memory. */
+    private static final int FREE_MEMORY_DIVISOR = 8;
+
+    private static final int FIRST_VERSION_WITH_STORAGE_ERROR = 6;
+    private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
+    private static final int OPEN_SESSION_EPOCH = 0;
+    private static final int NO_SESSION_EPOCH = -1;
+    private static final byte READ_COMMITTED = 1;
+    private static final int NONE = -1;
+
+    private final Fetch.Request request;
+
+    /** The records by position in the list of queues that are read. Guarded by this. */
+    private final Map<Integer, ByteBuf> records = new HashMap<>();
+
+    FetchHandler(BrokerServices services, Fetch.Request request, KafkaCall<Fetch.Response> call) {
+        super(services, call);
+        this.request = request;
+    }
+
+    void start() {
+        if (request.sessionEpoch() != OPEN_SESSION_EPOCH && request.sessionEpoch() != NO_SESSION_EPOCH) {
+            call.respond(new Fetch.Response(0, KafkaError.FETCH_SESSION_ID_NOT_FOUND, 0, List.of(), List.of()));
+            return;
+        }
+        List<QueueRead> queues = new ArrayList<>();
+        for (Fetch.RequestTopic topic : request.topics()) {
+            Optional<String> name = nameOf(topic);
+            KafkaError topicError = request.replicaId() >= 0
+                    ? call.rejected(
+                            KafkaError.NOT_LEADER_OR_FOLLOWER,
+                            "Kafka brokers cannot replicate from Argosy; a consumer must send replica ID -1")
+                    : name.map(this::pin).orElse(KafkaError.UNKNOWN_TOPIC_ID);
+            for (Fetch.RequestPartition partition : topic.partitions()) {
+                KafkaError error =
+                        topicError == KafkaError.NONE ? checkEpoch(partition.currentLeaderEpoch()) : topicError;
+                rejections.add(error);
+                if (error == KafkaError.NONE) {
+                    queues.add(new QueueRead(
+                            new QueueName(name.orElseThrow(), partition.partition()),
+                            partition.fetchOffset(),
+                            partition.partitionMaxBytes()));
+                }
+            }
+        }
+        if (!reservePartitions()) {
+            return;
+        }
+        Duration waitMax = Duration.ofMillis(queues.size() < rejections.size() ? 0 : request.maxWaitMs());
+        var read = new RecordReader.Request(queues, request.minBytes(), request.maxBytes(), waitMax);
+        call.onCancel(() -> takeRecords().values().forEach(ByteBuf::release));
+        call.onDrain(session().fetch(call.context(), read, this, this));
+    }
+
+    private Optional<String> nameOf(Fetch.RequestTopic topic) {
+        return call.version() < FIRST_VERSION_WITH_TOPIC_IDS
+                ? Optional.of(topic.topic())
+                : services.metadata().topicName(topic.topicId());
+    }
+
+    private KafkaError pin(String topic) {
+        return services.metadata()
+                .ensurePinned(call.context(), topic)
+                .map(error -> error.code() == ErrorCode.ILLEGAL_TOPIC
+                        ? call.rejected(KafkaError.INVALID_TOPIC_EXCEPTION, error.text())
+                        : toKafkaError(error))
+                .orElse(KafkaError.NONE);
+    }
+
+    @Override
+    public int bytesMax() {
+        return (int) call.responseBudget().suggestedReservationBytes(RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
+    }
+
+    @Override
+    public synchronized boolean add(int position, List<FetchedRecordBatch> batches, int sizeBytes) {
+        if (!call.tryReserveResponse(sizeBytes)) {
+            return false;
+        }
+        ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
+        records.put(position, buffer);
+        ByteBuffer target = buffer.nioBuffer(0, sizeBytes);
+        batches.forEach(batch -> batch.writeTo(target));
+        buffer.writerIndex(sizeBytes);
+        return true;
+    }
+
+    /** Hands over the buffers, which the caller must release. */
+    private synchronized Map<Integer, ByteBuf> takeRecords() {
+        Map<Integer, ByteBuf> taken = new HashMap<>(records);
+        records.clear();
+        return taken;
+    }
+
+    @Override
+    KafkaError unreadable() {
+        return call.version() < FIRST_VERSION_WITH_STORAGE_ERROR
+                ? KafkaError.NOT_LEADER_OR_FOLLOWER
+                : KafkaError.KAFKA_STORAGE_ERROR;
+    }
+
+    @Override
+    public void complete(List<QueueResult> results) {
+        Map<Integer, ByteBuf> buffers = takeRecords();
+        try {
+            call.respond(response(results, buffers));
+        } finally {
+            buffers.values().forEach(ByteBuf::release);
+        }
+    }
+
+    private Fetch.Response response(List<QueueResult> results, Map<Integer, ByteBuf> buffers) {
+        Optional<ClusterMetadataApi.Leader> leader = rejections.stream().anyMatch(FetchHandler::namesLeader)
+                ? services.metadata().leader()
+                : Optional.empty();
+        CurrentLeader current = leader.map(
+                        found -> new CurrentLeader(found.node().id(), found.epoch()))
+                .orElse(null);
+        List<Fetch.AbortedTransaction> aborted = request.isolationLevel() == READ_COMMITTED ? List.of() : null;
+        List<Fetch.ResponseTopic> topics = new ArrayList<>();
+        Iterator<KafkaError> rejection = rejections.iterator();
+        int position = -1;
+        for (Fetch.RequestTopic topic : request.topics()) {
+            // The queues were read by name, which may belong to another topic by now.
+            boolean isGone = nameOf(topic).isEmpty();
+            List<Fetch.ResponsePartition> partitions = new ArrayList<>();
+            for (Fetch.RequestPartition partition : topic.partitions()) {
+                KafkaError error = rejection.next();
+                if (error == KafkaError.NONE) {
+                    position++;
+                    error = isGone
+                            ? KafkaError.UNKNOWN_TOPIC_ID
+                            : results.get(position)
+                                    .error()
+                                    .map(this::toKafkaError)
+                                    .orElse(KafkaError.NONE);
+                }
+                if (error == KafkaError.NONE) {
+                    Bounds bounds = results.get(position).bounds();
+                    partitions.add(new Fetch.ResponsePartition(
+                            partition.partition(),
+                            error,
+                            bounds.maxOffset(),
+                            bounds.maxOffset(),
+                            bounds.minOffset(),
+                            aborted,
+                            NONE,
+                            buffers.getOrDefault(position, Unpooled.EMPTY_BUFFER),
+                            null));
+                } else {
+                    partitions.add(new Fetch.ResponsePartition(
+                            partition.partition(),
+                            error,
+                            NONE,
+                            NONE,
+                            NONE,
+                            null,
+                            NONE,
+                            Unpooled.EMPTY_BUFFER,
+                            namesLeader(error) ? current : null));
+                }
+            }
+            topics.add(new Fetch.ResponseTopic(topic.topic(), topic.topicId(), partitions));
+        }
+        List<Node> endpoints = leader.stream()
+                .map(ClusterMetadataApi.Leader::node)
+                .map(node -> new Node(node.id(), node.host(), node.port(), null))
+                .toList();
+        return new Fetch.Response(0, KafkaError.NONE, 0, topics, endpoints);
+    }
+
+    private static boolean namesLeader(KafkaError error) {
+        return error == KafkaError.NOT_LEADER_OR_FOLLOWER || error == KafkaError.FENCED_LEADER_EPOCH;
+    }
+}

@@ -1,0 +1,99 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.util.Objects.requireNonNull;
+
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.RecordReader.OffsetQuery;
+import io.argosy.broker.api.RecordReader.OffsetResult;
+import io.argosy.broker.api.RecordReader.Target;
+import io.argosy.broker.protocol.common.BrokerServices;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+
+/** Handles one ListOffsets request. Offsets have no leader epoch, like the batches that they refer to. */
+final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResult> {
+    private static final long LATEST = -1;
+    private static final long EARLIEST = -2;
+    private static final long MAX_TIMESTAMP = -3;
+    private static final int FIRST_VERSION_WITH_MAX_TIMESTAMP = 7;
+
+    private final ListOffsets.Request request;
+
+    ListOffsetsHandler(BrokerServices services, ListOffsets.Request request, KafkaCall<ListOffsets.Response> call) {
+        super(services, call);
+        this.request = request;
+    }
+
+    void start() {
+        Map<String, Map<Integer, Integer>> counts = new HashMap<>();
+        for (ListOffsets.RequestTopic topic : request.topics()) {
+            var ofTopic = counts.computeIfAbsent(topic.name(), name -> new HashMap<>());
+            topic.partitions().forEach(partition -> ofTopic.merge(partition.partitionIndex(), 1, Integer::sum));
+        }
+        List<OffsetQuery> queries = new ArrayList<>();
+        for (ListOffsets.RequestTopic topic : request.topics()) {
+            var ofTopic = requireNonNull(counts.get(topic.name()));
+            for (ListOffsets.RequestPartition partition : topic.partitions()) {
+                KafkaError error = ofTopic.getOrDefault(partition.partitionIndex(), 0) > 1
+                        ? call.rejected(KafkaError.INVALID_REQUEST, "the request names a partition more than once")
+                        : check(partition);
+                rejections.add(error);
+                if (error == KafkaError.NONE) {
+                    long time = partition.timestamp();
+                    queries.add(new OffsetQuery(
+                            new QueueName(topic.name(), partition.partitionIndex()), targetOf(time), time));
+                }
+            }
+        }
+        if (reservePartitions()) {
+            session().findOffsets(call.context(), queries, this);
+        }
+    }
+
+    private KafkaError check(ListOffsets.RequestPartition partition) {
+        long lowest = call.version() < FIRST_VERSION_WITH_MAX_TIMESTAMP ? EARLIEST : MAX_TIMESTAMP;
+        return partition.timestamp() < lowest
+                ? call.rejected(KafkaError.UNSUPPORTED_VERSION, "this version supports no timestamp below " + lowest)
+                : checkEpoch(partition.currentLeaderEpoch());
+    }
+
+    private static Target targetOf(long timestamp) {
+        if (timestamp >= 0) {
+            return Target.TIME;
+        }
+        return timestamp == LATEST ? Target.END : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
+    }
+
+    /** Some clients do not retry this request after a storage error. */
+    @Override
+    KafkaError unreadable() {
+        return KafkaError.NOT_LEADER_OR_FOLLOWER;
+    }
+
+    @Override
+    public void complete(List<OffsetResult> results) {
+        Iterator<KafkaError> rejection = rejections.iterator();
+        Iterator<OffsetResult> found = results.iterator();
+        List<ListOffsets.ResponseTopic> topics = new ArrayList<>();
+        for (ListOffsets.RequestTopic topic : request.topics()) {
+            List<ListOffsets.ResponsePartition> partitions = new ArrayList<>();
+            for (ListOffsets.RequestPartition partition : topic.partitions()) {
+                KafkaError error = rejection.next();
+                OffsetResult result = error == KafkaError.NONE ? found.next() : OffsetResult.NONE;
+                partitions.add(new ListOffsets.ResponsePartition(
+                        partition.partitionIndex(),
+                        result.error().map(this::toKafkaError).orElse(error),
+                        result.timeMillis(),
+                        result.offset(),
+                        NO_EPOCH));
+            }
+            // A repeated partition gets its error once.
+            topics.add(new ListOffsets.ResponseTopic(
+                    topic.name(), partitions.stream().distinct().toList()));
+        }
+        call.respond(new ListOffsets.Response(0, topics));
+    }
+}
