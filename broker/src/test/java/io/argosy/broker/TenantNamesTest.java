@@ -110,10 +110,10 @@ final class TenantNamesTest {
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
                         RpcAuthorizationMatrixTest.headers(TestUser.SUPERUSER)));
 
-        Target foreign = createTopic("bank%payments", "bank%ledger", 3 << 20);
+        Target foreign = createTopic("bank%payments.bank", "bank%ledger", 3 << 20);
         createTopic("bank%deleted", "bank%ledger", 0);
         assertOk(createGroup(server.adminChannel(), "bank%former"));
-        deadLetter("shop%app", "bank%payments");
+        deadLetter("shop%app", "bank%payments.bank");
         deadLetter("shop%idle", "bank%deleted");
         Target own = createTopic("shop%orders", "shop%app", 64 << 10);
         commitOffset("bank%ledger", "shop%orders");
@@ -128,7 +128,7 @@ final class TenantNamesTest {
 
         sendProducerTelemetrySettings("shop%orders");
         joinConsumerGroup("bank", "bank-host", "bank%ledger", "shop%orders");
-        joinConsumerGroup(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
+        joinConsumerGroup(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments.bank");
         joinConsumerGroup(TestUser.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
         await().until(() -> server.adminChannel()
                         .describeGroup(DescribeGroupRequest.newBuilder()
@@ -158,7 +158,7 @@ final class TenantNamesTest {
         // A topic stays visible with any permission on it, or in the namespace of the consumer group.
         assertResponsesContain(
                 runCallsAsUser(server.broker.clientAddress(), TestUser.READER, call -> call.endsWith("/DescribeGroup")),
-                "bank%payments",
+                "bank%payments.bank",
                 "shop%orders");
 
         List<Exchange> exchanges = runAllCalls();
@@ -217,9 +217,9 @@ final class TenantNamesTest {
     @LongRun
     void noResponseLeaksTheTopicThatBlocksLogTrimming() throws Exception {
         for (int i = 0; i < 80; i++) {
-            assertThat(sendLargeMessage("bank%payments").code()).isZero();
+            assertThat(sendLargeMessage("bank%payments.bank").code()).isZero();
         }
-        setRejectWhenFull("bank%payments");
+        setRejectWhenFull("bank%payments.bank");
         // The backlog of 20 MiB is more than a broker with this limit saves outside the log.
         server.writeConfig("raft.maxBytes: 16MiB");
         assertOk(server.adminChannel()
@@ -308,7 +308,7 @@ final class TenantNamesTest {
                         SHOP_OPERATOR + " MANAGE group:shop%*",
                         SHOP_OPERATOR + " DESCRIBE cluster",
                         "READER DESCRIBE group:shop%app",
-                        "READER SUBSCRIBE topic:bank%payments",
+                        "READER SUBSCRIBE topic:bank%payments.bank",
                         BANK_PRODUCER + " PUBLISH topic:shop%orders",
                         "bank SUBSCRIBE group:bank%*",
                         "bank SUBSCRIBE topic:shop%orders")

@@ -181,7 +181,8 @@ public final class LeaderWiring {
                 dependencies.nanoClock,
                 dependencies.memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS),
                 () -> state.features().disabledReason(Feature.TAG_PATTERNS));
-        topicAccess = new TopicAccessChecker(state.topics(), fence.wrapAuthorizer(dependencies.authorizer));
+        topicAccess = new TopicAccessChecker(
+                state.topics(), fence.wrapAuthorizer(dependencies.authorizer), state.features()::unsupportedNameReason);
         service = lifecycle.add(
                 "consuming",
                 ConsumeService.start(

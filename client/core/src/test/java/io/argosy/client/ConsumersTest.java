@@ -86,9 +86,9 @@ final class ConsumersTest extends FakeClusterFixture {
                     client::simpleConsumer);
 
             for (java.util.function.Consumer<String> place : places) {
-                assertThatThrownBy(() -> place.accept("orders.created"))
+                assertThatThrownBy(() -> place.accept("orders:created"))
                         .isInstanceOf(ArgosyException.Refused.class)
-                        .hasMessageContainingAll("'orders.created'", "character 7 is '.'");
+                        .hasMessageContainingAll("'orders:created'", "character 7 is ':'");
             }
         }
     }

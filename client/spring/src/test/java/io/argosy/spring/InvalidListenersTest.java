@@ -61,7 +61,7 @@ final class InvalidListenersTest {
     }
 
     static final class IllegalTopic {
-        @ArgosyListener(topic = "a.b", group = "g")
+        @ArgosyListener(topic = "a:b", group = "g")
         void on(String body) {}
     }
 
@@ -123,7 +123,7 @@ final class InvalidListenersTest {
                 arguments(new Later(), "it returns CompletableFuture"),
                 arguments(new Asynchronous(), "acknowledged before the work is done"),
                 arguments(new OwnType(), "type Item needs one bean of org.springframework.messaging.converter"),
-                arguments(new IllegalTopic(), "'a.b' is not a valid name"),
+                arguments(new IllegalTopic(), "'a:b' is not a valid name"),
                 arguments(new UnknownPlaceholder(), "no.such.key"),
                 arguments(new UnknownBean(), "Expression parsing failed"),
                 arguments(new TwoFilters(), "both tags and sql"),

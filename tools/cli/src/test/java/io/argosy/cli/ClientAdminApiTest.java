@@ -232,7 +232,7 @@ final class ClientAdminApiTest {
 
     @Test
     void invalidRequestsAreRejectedWithTheirReasons() {
-        assertRejected(Code.ILLEGAL_TOPIC, "a.b", () -> admin.createTopic("a.b"));
+        assertRejected(Code.ILLEGAL_TOPIC, "a:b", () -> admin.createTopic("a:b"));
         assertRejected(
                 Code.BAD_REQUEST,
                 "creating topic brief",

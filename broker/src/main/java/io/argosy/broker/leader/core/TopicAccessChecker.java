@@ -12,14 +12,23 @@ import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.RouteEncoder;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * Resolves the topics and consumer groups that client requests name. It checks that the name is valid, that the topic
  * exists and allows the operation, and that the caller has the permission. A failed check throws a {@link BrokerError}.
  * Thread-safe.
+ *
+ * @param unsupportedNameReason returns why the feature level does not allow a valid name
  */
-public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authorizer) {
+public record TopicAccessChecker(
+        TopicCatalog topics, ResourceAuthorizer authorizer, Function<String, Optional<String>> unsupportedNameReason) {
+
+    /** Creates a checker that allows every valid name. */
+    public TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authorizer) {
+        this(topics, authorizer, name -> Optional.empty());
+    }
 
     /** The operation for which a topic is resolved. */
     public enum Use {
@@ -50,9 +59,11 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         Optional<TopicView> topic = topics.topic(name);
         if (topic.isEmpty()) {
             // The name of an existing topic needs no validation.
-            ResourceNames.topicNameError(name).ifPresent(problem -> {
-                throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
-            });
+            ResourceNames.topicNameError(name)
+                    .or(() -> unsupportedNameReason.apply(name))
+                    .ifPresent(problem -> {
+                        throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
+                    });
         }
         authorizer.require(caller, use.action, Resource.TOPIC, name);
         // This check of the topic's read and write switches must follow the permission check. Otherwise its error would
@@ -95,9 +106,11 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
 
     /** Validates, authorizes and returns the name. A new consumer group must also fit the caller's quota. */
     public String authorizeGroup(Caller caller, String name) {
-        ResourceNames.groupNameError(name).ifPresent(problem -> {
-            throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
-        });
+        ResourceNames.groupNameError(name)
+                .or(() -> unsupportedNameReason.apply(name))
+                .ifPresent(problem -> {
+                    throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
+                });
         authorizer.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
         reserveQuota(caller::identity, Resource.GROUP, name).ifPresent(rejection -> {
             throw rejection;

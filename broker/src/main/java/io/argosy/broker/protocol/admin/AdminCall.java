@@ -90,6 +90,11 @@ final class AdminCall<A> {
         return rejectIfPreconditionFails(dependencies.state().features().disabledReason(feature));
     }
 
+    /** Rejects the request and returns true if the feature level does not allow this name of a topic or consumer group. */
+    boolean rejectIfUnsupportedName(String name) {
+        return rejectIfPreconditionFails(dependencies.state().features().unsupportedNameReason(name));
+    }
+
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean rejectIfOverQuota(Resource resource, String name) {
         return rejectIfOverQuota(dependencies

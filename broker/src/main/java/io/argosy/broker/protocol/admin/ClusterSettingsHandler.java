@@ -11,6 +11,7 @@ import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.DescribeSettingsResponse;
+import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.ListMissingRightsResponse;
 import io.argosy.proto.v1.MissingRight;
@@ -20,6 +21,7 @@ import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.ClusterSettingsValidator;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. One broker
@@ -78,6 +80,12 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
             return;
         }
         if (ClusterSettingsValidator.addsReservedSpace(current(), next) && call.rejectIfDisabled(Feature.RESERVES)) {
+            return;
+        }
+        // An older replica would ignore a permission whose name it rejects.
+        Set<Grant> granted = Set.copyOf(current().getGrantsList());
+        if (next.getGrantsList().stream()
+                .anyMatch(grant -> !granted.contains(grant) && call.rejectIfUnsupportedName(grant.getResource()))) {
             return;
         }
         ReplaceClusterSettings command = ClusterSettingsConverter.toCommand(

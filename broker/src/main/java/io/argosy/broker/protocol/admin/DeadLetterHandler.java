@@ -159,7 +159,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
 
     void moveToDlq(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
         if (!call.rejectIfDisabled(Feature.DELIVERY_ATTEMPTS)
-                && !call.rejectIfInvalid(ResourceNames.groupNameError(request.getGroup()))) {
+                && !call.rejectIfInvalid(ResourceNames.groupNameError(request.getGroup()))
+                && !call.rejectIfUnsupportedName(request.getGroup())) {
             call.runOnLeader(() -> moveToDlqLocally(request, call));
         }
     }

@@ -38,7 +38,8 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return;
         }
         String name = request.getName();
-        if (call.rejectIfInvalid(ResourceNames.groupNameError(name).or(() -> validateRanges(request)))) {
+        if (call.rejectIfInvalid(ResourceNames.groupNameError(name).or(() -> validateRanges(request)))
+                || call.rejectIfUnsupportedName(name)) {
             return;
         }
         boolean exists = dependencies.state().consumerGroups().groups().contains(name);
@@ -75,7 +76,9 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     }
 
     Optional<String> settingsProblem(ConfigureGroupRequest request) {
-        return validateRanges(request).or(() -> noEffectProblem(request.getName(), toSettings(request)));
+        return validateRanges(request)
+                .or(() -> dependencies.state().features().unsupportedNameReason(request.getName()))
+                .or(() -> noEffectProblem(request.getName(), toSettings(request)));
     }
 
     private Optional<String> noEffectProblem(String name, ConsumerGroupSettings wanted) {

@@ -30,7 +30,9 @@ import java.util.stream.Stream;
 record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
 
     private static final String HIDDEN = "(hidden)";
-    private static final Pattern NAME = Pattern.compile("[\\w%|-]+");
+
+    /** Matches a name. Within a longer text, a dot after the name is taken to end the sentence. */
+    private static final Pattern NAME = Pattern.compile("^[\\w%|.-]+$|[\\w%|-](?:[\\w%|.-]*[\\w%|-])?");
 
     private interface Rule {
         /** @param group the consumer group that the enclosing messages or the request name; may be empty */

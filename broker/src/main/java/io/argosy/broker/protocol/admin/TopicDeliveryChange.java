@@ -10,7 +10,7 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks the type, the queue count and the message policy that a request would give a topic. */
+/** Checks the name, the type, the queue count and the message policy that a request would give a topic. */
 record TopicDeliveryChange(String name, TopicType type, int queueCount, MessagePolicy policy) {
 
     static TopicDeliveryChange of(AlterTopicRequest request, Optional<TopicView> current) {
@@ -27,12 +27,15 @@ record TopicDeliveryChange(String name, TopicType type, int queueCount, MessageP
 
     /** Ends the call and returns true if the change is invalid, or needs a higher feature level. */
     boolean rejects(AdminCall<?> call) {
-        return call.rejectIfInvalid(limitViolation()) || requiredFeatures().anyMatch(call::rejectIfDisabled);
+        return call.rejectIfInvalid(limitViolation())
+                || call.rejectIfUnsupportedName(name)
+                || requiredFeatures().anyMatch(call::rejectIfDisabled);
     }
 
     /** Returns why {@link #rejects} would end a call. */
     Optional<String> problem(FeatureLevel features) {
         return limitViolation()
+                .or(() -> features.unsupportedNameReason(name))
                 .or(() -> requiredFeatures()
                         .flatMap(feature -> features.disabledReason(feature).stream())
                         .findFirst());

@@ -159,6 +159,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         TopicType type = TopicProtoConverter.toTopicType(like.getType()).orElse(TopicType.NORMAL);
         MessagePolicy policy = TopicProtoConverter.toMessagePolicy(like.getTtlMillis(), like.getDedupWindowMillis());
         if (call.rejectIfInvalid(problem)
+                || request.getReadersList().stream().anyMatch(reader -> call.rejectIfUnsupportedName(reader.getGroup()))
                 || new TopicDeliveryChange(request.getName(), type, like.getQueueCount(), policy).rejects(call)
                 || (isNewTopic(request.getName())
                         && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {

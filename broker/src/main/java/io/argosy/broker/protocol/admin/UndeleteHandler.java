@@ -109,7 +109,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void undeleteTopic(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = nameAfterUndelete(request);
-        if (call.rejectIfInvalid(ResourceNames.topicNameError(name))) {
+        if (call.rejectIfInvalid(ResourceNames.topicNameError(name)) || call.rejectIfUnsupportedName(name)) {
             return;
         }
         Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
@@ -212,7 +212,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void undeleteGroup(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = nameAfterUndelete(request);
-        if (call.rejectIfInvalid(ResourceNames.groupNameError(name))) {
+        if (call.rejectIfInvalid(ResourceNames.groupNameError(name)) || call.rejectIfUnsupportedName(name)) {
             return;
         }
         if (dependencies.state().consumerGroups().deletedGroups().stream()

@@ -60,6 +60,13 @@ public final class FeatureLevel implements CommandApplier {
                                 + " immediately with 'argosy raft features --raise', which also lists the replicas that block it");
     }
 
+    /** Returns why a valid name of a topic or consumer group cannot be used yet. Older replicas reject dots. */
+    public Optional<String> unsupportedNameReason(String name) {
+        return isOn(Feature.KAFKA_PROTOCOL) || !name.contains(".")
+                ? Optional.empty()
+                : disabledReason(Feature.KAFKA_PROTOCOL).map(reason -> "the name '" + name + "' has a dot; " + reason);
+    }
+
     @Override
     public Set<Command.Kind> kinds() {
         return Set.of(Command.Kind.RAISE_LEVEL);

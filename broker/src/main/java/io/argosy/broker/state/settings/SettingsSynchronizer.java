@@ -52,6 +52,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      */
     public Page readPage(String after, int sharedLevel) {
         Stream<Map.Entry<String, Command>> ofGroups = groups.groups().stream()
+                .filter(name -> sharedLevel >= Feature.KAFKA_PROTOCOL.level() || !name.contains("."))
                 .map(name -> new ConfigureConsumerGroup(
                         0, name, withUnshared(groups.settings(name), ConsumerGroupSettings.NONE, sharedLevel), true))
                 .filter(copy -> !copy.settings().equals(ConsumerGroupSettings.NONE))

@@ -129,6 +129,16 @@ class SettingsSynchronizerTest {
     }
 
     @Test
+    void consumerGroupWithADotIsCopiedOnlyFromLevel19() {
+        otherGroup.level = 18;
+        firstGroup.setMaxAttempts("a.b", 3, 2000);
+        assertThat(otherGroup.syncFrom(firstGroup)).isZero();
+
+        otherGroup.level = 19;
+        assertThat(otherGroup.syncFrom(firstGroup)).isOne();
+    }
+
+    @Test
     void settingAndClearingReservedSpaceAreSynchronized() {
         firstGroup.setReservedBytes(500, 2000);
         syncBothWays();

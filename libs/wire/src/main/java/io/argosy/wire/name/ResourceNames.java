@@ -31,7 +31,8 @@ public final class ResourceNames {
             "BenchmarkTest",
             "OFFSET_MOVED_EVENT",
             "TRANS_CHECK_MAX_TIME_TOPIC",
-            "CHECKPOINT_TOPIC");
+            "CHECKPOINT_TOPIC",
+            "__consumer_offsets");
 
     private ResourceNames() {}
 
@@ -94,6 +95,10 @@ public final class ResourceNames {
         if (name.isBlank()) {
             return Optional.of(what + " must not be blank");
         }
+        if (name.equals(".") || name.equals("..")) {
+            // Browsers and proxies would remove such a name from the URLs of the console.
+            return Optional.of(what + " must not be '.' or '..'");
+        }
         if (name.length() > charsMax) {
             return Optional.of(what + " has " + name.length() + " characters"
                     + (name.indexOf('%') > 0 ? " with its namespace" : "") + ", at most " + charsMax + " are allowed");
@@ -101,7 +106,7 @@ public final class ResourceNames {
         for (int i = 0; i < name.length(); i++) {
             if (!isLegal(name.charAt(i))) {
                 return Optional.of(
-                        what + " may contain only letters from A to Z, digits, '_', '-', '%' and '|'; character "
+                        what + " may contain only letters from A to Z, digits, '.', '_', '-', '%' and '|'; character "
                                 + (i + 1) + " is " + describeCharacter(name.codePointAt(i)));
             }
         }
@@ -126,6 +131,7 @@ public final class ResourceNames {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')
                 || (c >= '0' && c <= '9')
+                || c == '.'
                 || c == '_'
                 || c == '-'
                 || c == '%'

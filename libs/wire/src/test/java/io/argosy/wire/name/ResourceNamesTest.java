@@ -10,21 +10,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ResourceNamesTest {
 
     @ParameterizedTest
-    @ValueSource(strings = {"a", "Az09_-%|", "%DLQ%group", "%RETRY%group"})
+    @ValueSource(strings = {"a", "Az09_-%|", "%DLQ%group", "%RETRY%group", "a.b", ".a", "a.", "...", "%DLQ%a.b"})
     void legalNamesPass(String name) {
         assertThat(ResourceNames.topicNameError(name)).isEmpty();
         assertThat(ResourceNames.groupNameError(name)).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", " ", "a b", "a/b", "ä", "a.b", "a\n"})
+    @ValueSource(strings = {"", " ", "a b", "a/b", "ä", ".", "..", "a\n"})
     void illegalNamesAreRejected(String name) {
         assertThat(ResourceNames.topicNameError(name)).isPresent();
         assertThat(ResourceNames.groupNameError(name)).isPresent();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"TBW102", "SCHEDULE_TOPIC_XXXX", "rmq_sys_x", "RMQ_SYS_TRACE_TOPIC", "BenchmarkTest"})
+    @ValueSource(
+            strings = {
+                "TBW102",
+                "SCHEDULE_TOPIC_XXXX",
+                "rmq_sys_x",
+                "RMQ_SYS_TRACE_TOPIC",
+                "BenchmarkTest",
+                "__consumer_offsets"
+            })
     void systemTopicsAreReserved(String name) {
         assertThat(ResourceNames.topicNameError(name)).isPresent();
     }
@@ -32,7 +40,7 @@ final class ResourceNamesTest {
     @Test
     void wrongCharacterIsReported() {
         Map.of(
-                        "orders.created", "7 is '.'",
+                        "orders:created", "7 is ':'",
                         "orders ", "7 is a space",
                         "gr\u00FCn", "3 is '\u00FC' (U+00FC)",
                         "a\u001B[2J", "2 is U+001B",

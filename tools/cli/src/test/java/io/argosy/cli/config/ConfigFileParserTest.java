@@ -124,7 +124,7 @@ final class ConfigFileParserTest {
             topics:/  a: {queues: 9999999999999999999}         | f.yaml:2:7: topic a: queues: '9999999999999999999' is not
             topics:/  a: {retention: 7}                        | use a duration from 1m to 3660d
             topics:/  a: {retention: !env 7d}                  | tags and variables are not supported
-            topics:/  a.b:                                     | f.yaml:2:3: topic may contain only letters
+            topics:/  a+b:                                     | f.yaml:2:3: topic may contain only letters
             topics:/\u00a0\u00a0a:                             | f.yaml:2:1: unknown section '<U+00A0><U+00A0>a'
             topics:/  a\u001a:                                 | f.yaml:2: the line contains the control character U+001A
             topics: &t/  <<: *t                                | the mapping merges itself
