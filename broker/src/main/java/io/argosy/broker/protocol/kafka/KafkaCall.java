@@ -9,9 +9,11 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -113,7 +115,7 @@ final class KafkaCall<R> {
 
     /** Runs a task on a worker thread. It runs even if the client disconnects, as producers with {@code acks=0} do. */
     void execute(Runnable task) {
-        boolean held = requestHolders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+        boolean held = tryHoldRequest();
         protocol.workers.execute(() -> {
             try {
                 task.run();
@@ -172,6 +174,17 @@ final class KafkaCall<R> {
         } catch (RuntimeException e) {
             fail(e); // The calling thread may be the applier, which an exception would stop.
         }
+    }
+
+    /** Responds on a worker thread. The request's memory stays reserved until then, even if the client disconnects. */
+    <T> void respondWhenDone(CompletableFuture<T> result, Function<T, R> toResponse) {
+        boolean held = tryHoldRequest();
+        var unused = result.whenComplete((value, failure) -> {
+            execute(() -> respond(toResponse.apply(result.join())));
+            if (held) {
+                releaseRequest();
+            }
+        });
     }
 
     private boolean tryEndWith(ByteBuf frame) {
@@ -301,6 +314,10 @@ final class KafkaCall<R> {
 
     void releaseResponse() {
         responseBudget().release(responseBytes);
+    }
+
+    private boolean tryHoldRequest() {
+        return requestHolders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
     private void releaseRequest() {

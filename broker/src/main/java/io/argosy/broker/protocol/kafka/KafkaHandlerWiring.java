@@ -30,6 +30,10 @@ public final class KafkaHandlerWiring {
 
     private static KafkaHandlerTable handlers(BrokerServices services, ComponentLifecycle lifecycle) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
+        MetadataHandler metadata = new MetadataHandler(services.metadata());
+        handlers.add(Metadata.API, metadata::describeTopics);
+        handlers.add(DescribeCluster.API, metadata::describeCluster);
+        handlers.add(FindCoordinator.API, new FindCoordinatorHandler(services.metadata()));
         var members = new GroupMembershipHandler(services.api().groups());
         handlers.add(JoinGroup.API, members::join);
         handlers.add(SyncGroup.API, members::sync);

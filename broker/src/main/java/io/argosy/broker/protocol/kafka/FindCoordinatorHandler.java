@@ -1,0 +1,64 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.ClusterMetadataApi;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles FindCoordinator. The leader coordinates every consumer group, and checks the group's name and permissions when
+ * the client uses it.
+ */
+record FindCoordinatorHandler(ClusterMetadataApi metadata)
+        implements KafkaHandler<FindCoordinator.Request, FindCoordinator.Response> {
+    private static final byte CONSUMER_GROUP = 0;
+    private static final byte TRANSACTION = 1;
+    private static final ClusterMetadataApi.Node NO_NODE = new ClusterMetadataApi.Node(-1, "", -1);
+
+    @Override
+    public void handle(FindCoordinator.Request request, KafkaCall<FindCoordinator.Response> call) {
+        switch (request.keyType()) {
+            case CONSUMER_GROUP ->
+                call.respondWhenDone(
+                        metadata.describeCluster(),
+                        cluster -> cluster.leader()
+                                .map(leader -> response(request, leader.node(), KafkaError.NONE, null))
+                                .orElseGet(() -> rejection(
+                                        request,
+                                        call,
+                                        KafkaError.COORDINATOR_NOT_AVAILABLE,
+                                        "the broker group has no leader; try again")));
+            case TRANSACTION ->
+                call.respond(rejection(
+                        request,
+                        call,
+                        transactionError(call),
+                        "Argosy does not support Kafka transactions; remove transactional.id"));
+            default ->
+                call.respond(rejection(
+                        request, call, KafkaError.INVALID_REQUEST, "unknown coordinator type " + request.keyType()));
+        }
+    }
+
+    /**
+     * Returns the error with which a transactional producer fails at once. The Java client shows the reason only for an
+     * unexpected error. librdkafka, whose bindings report names of their own, retries all but authorization errors.
+     */
+    static KafkaError transactionError(KafkaCall<?> call) {
+        return call.clientSoftware().equals("apache-kafka-java")
+                ? KafkaError.UNSUPPORTED_VERSION
+                : KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+
+    private static FindCoordinator.Response rejection(
+            FindCoordinator.Request request, KafkaCall<?> call, KafkaError error, String reason) {
+        return response(request, NO_NODE, call.rejected(error, reason), reason);
+    }
+
+    private static FindCoordinator.Response response(
+            FindCoordinator.Request request, ClusterMetadataApi.Node node, KafkaError error, @Nullable String reason) {
+        List<FindCoordinator.Coordinator> coordinators = request.coordinatorKeys().stream()
+                .map(key -> new FindCoordinator.Coordinator(key, node.id(), node.host(), node.port(), error, reason))
+                .toList();
+        return new FindCoordinator.Response(0, error, reason, node.id(), node.host(), node.port(), coordinators);
+    }
+}

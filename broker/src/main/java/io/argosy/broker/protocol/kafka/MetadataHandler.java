@@ -1,0 +1,144 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ClusterMetadataApi.Cluster;
+import io.argosy.broker.api.ClusterMetadataApi.Description;
+import io.argosy.broker.api.ClusterMetadataApi.Leader;
+import io.argosy.broker.api.ClusterMetadataApi.Topic;
+import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Handles Metadata and DescribeCluster. The Raft leader leads every partition, and is also named as the controller. */
+record MetadataHandler(ClusterMetadataApi metadata) {
+    private static final String CLUSTER_ID = "argosy";
+    private static final UUID NO_TOPIC_ID = new UUID(0, 0);
+    private static final int NO_LEADER = -1;
+    private static final int NO_EPOCH = -1;
+    private static final int OPERATIONS_NOT_REPORTED = Integer.MIN_VALUE;
+    private static final int FIRST_VERSION_WITH_LOOKUP_BY_ID = 12;
+    private static final byte BROKER_ENDPOINT = 1;
+    private static final byte CONTROLLER_ENDPOINT = 2;
+
+    void describeTopics(Metadata.Request request, KafkaCall<Metadata.Response> call) {
+        List<Metadata.RequestTopic> topics = Objects.requireNonNullElse(request.topics(), List.of());
+        List<UUID> ids = topics.stream()
+                .filter(topic -> topic.name() == null || !topic.topicId().equals(NO_TOPIC_ID))
+                .map(Metadata.RequestTopic::topicId)
+                .toList();
+        if (!ids.isEmpty() && call.version() < FIRST_VERSION_WITH_LOOKUP_BY_ID) {
+            rejectLookupById(topics, call);
+            return;
+        }
+        // As in Kafka, a request with any ID is a lookup by ID only.
+        List<String> names = ids.isEmpty()
+                ? topics.stream()
+                        .map(topic -> Objects.requireNonNull(topic.name()))
+                        .toList()
+                : List.of();
+        boolean all = request.topics() == null || (call.version() == 0 && topics.isEmpty());
+        var query = new TopicQuery(all, names, ids, request.allowAutoTopicCreation());
+        call.respondWhenDone(
+                metadata.describeTopics(call.context(), query, call::execute),
+                description -> toResponse(description, call));
+    }
+
+    private static void rejectLookupById(List<Metadata.RequestTopic> topics, KafkaCall<Metadata.Response> call) {
+        KafkaError error =
+                call.rejected(KafkaError.INVALID_REQUEST, "looking up a topic by ID needs Metadata version 12");
+        List<Metadata.ResponseTopic> rejected = topics.stream()
+                .map(topic -> new Metadata.ResponseTopic(
+                        error, topic.name(), topic.topicId(), false, List.of(), OPERATIONS_NOT_REPORTED))
+                .toList();
+        call.respond(new Metadata.Response(0, List.of(), null, NO_LEADER, rejected, OPERATIONS_NOT_REPORTED));
+    }
+
+    private static Metadata.Response toResponse(Description description, KafkaCall<?> call) {
+        Cluster cluster = description.cluster();
+        // Partitions differ only in their index, so all topics share one list.
+        List<Metadata.ResponsePartition> partitions = partitions(
+                cluster,
+                description.topics().stream().mapToInt(Topic::queueCount).max().orElse(0));
+        List<Metadata.ResponseTopic> topics = description.topics().stream()
+                .map(topic -> new Metadata.ResponseTopic(
+                        topic.error()
+                                .map(error -> toKafkaError(error, topic, call))
+                                .orElse(KafkaError.NONE),
+                        topic.name().orElse(null),
+                        topic.uuid().orElse(NO_TOPIC_ID),
+                        /* isInternal= */ false,
+                        partitions.subList(0, topic.queueCount()),
+                        OPERATIONS_NOT_REPORTED))
+                .toList();
+        List<Metadata.Broker> brokers = cluster.liveNodes().stream()
+                .map(node -> new Metadata.Broker(node.id(), node.host(), node.port(), null))
+                .toList();
+        return new Metadata.Response(0, brokers, CLUSTER_ID, leaderId(cluster), topics, OPERATIONS_NOT_REPORTED);
+    }
+
+    private static List<Metadata.ResponsePartition> partitions(Cluster cluster, int count) {
+        List<Integer> live = cluster.liveNodes().stream().map(node -> node.id()).toList();
+        List<Integer> offline =
+                cluster.offlineNodes().stream().map(node -> node.id()).toList();
+        List<Integer> all =
+                Stream.concat(live.stream(), offline.stream()).sorted().toList();
+        KafkaError error = cluster.leader().isPresent() ? KafkaError.NONE : KafkaError.LEADER_NOT_AVAILABLE;
+        // Without a leader, this replica's term can exceed the leader's. Clients would then ignore correct responses.
+        int epoch = cluster.leader().map(Leader::epoch).orElse(NO_EPOCH);
+        return IntStream.range(0, count)
+                .mapToObj(index ->
+                        new Metadata.ResponsePartition(error, index, leaderId(cluster), epoch, all, live, offline))
+                .toList();
+    }
+
+    private static int leaderId(Cluster cluster) {
+        return cluster.leader().map(leader -> leader.node().id()).orElse(NO_LEADER);
+    }
+
+    private static KafkaError toKafkaError(BrokerError error, Topic topic, KafkaCall<?> call) {
+        return switch (error.code()) {
+            case TOPIC_NOT_FOUND ->
+                topic.name().isPresent() ? KafkaError.UNKNOWN_TOPIC_OR_PARTITION : KafkaError.UNKNOWN_TOPIC_ID;
+            case ILLEGAL_TOPIC -> call.rejected(KafkaError.INVALID_TOPIC_EXCEPTION, error.text());
+            case UNAUTHORIZED, FORBIDDEN -> call.rejected(KafkaError.TOPIC_AUTHORIZATION_FAILED, error.text());
+            default -> call.rejected(KafkaError.LEADER_NOT_AVAILABLE, error.text());
+        };
+    }
+
+    void describeCluster(DescribeCluster.Request request, KafkaCall<DescribeCluster.Response> call) {
+        if (request.endpointType() != BROKER_ENDPOINT) {
+            String reason = "Argosy has only broker endpoints; use bootstrap.servers instead of bootstrap.controllers";
+            KafkaError error = request.endpointType() == CONTROLLER_ENDPOINT
+                    ? KafkaError.MISMATCHED_ENDPOINT_TYPE
+                    : KafkaError.UNSUPPORTED_ENDPOINT_TYPE;
+            call.respond(new DescribeCluster.Response(
+                    0,
+                    call.rejected(error, reason),
+                    reason,
+                    BROKER_ENDPOINT,
+                    "",
+                    NO_LEADER,
+                    List.of(),
+                    OPERATIONS_NOT_REPORTED));
+            return;
+        }
+        call.respondWhenDone(metadata.describeCluster(), cluster -> {
+            List<DescribeCluster.Broker> brokers = cluster.liveNodes().stream()
+                    .map(node -> new DescribeCluster.Broker(node.id(), node.host(), node.port(), null))
+                    .toList();
+            return new DescribeCluster.Response(
+                    0,
+                    KafkaError.NONE,
+                    null,
+                    BROKER_ENDPOINT,
+                    CLUSTER_ID,
+                    leaderId(cluster),
+                    brokers,
+                    OPERATIONS_NOT_REPORTED);
+        });
+    }
+}

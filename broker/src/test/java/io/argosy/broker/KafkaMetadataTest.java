@@ -1,0 +1,186 @@
+package io.argosy.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.protocol.kafka.KafkaTestClient;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.wire.testing.LongRun;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Sends Metadata, DescribeCluster and FindCoordinator to a follower, or in the ordinary run to the only replica. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class KafkaMetadataTest {
+    private static final int REPLICAS = LongRun.ENABLED ? 3 : 1;
+
+    private LocalCluster cluster;
+    private KafkaTestClient client;
+    private int leader;
+
+    @BeforeAll
+    void start(@TempDir Path directory) throws Exception {
+        cluster = LocalCluster.start(directory, REPLICAS);
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    @BeforeEach
+    void connect() {
+        leader = cluster.awaitLeader();
+        client = new KafkaTestClient(portOf(leader % REPLICAS + 1));
+    }
+
+    @AfterEach
+    void disconnect() {
+        client.close();
+    }
+
+    @Test
+    void topicIsAutoCreatedOnlyIfTheRequestAllowsIt() {
+        assertThat(errorOf(describe(named("shop.clicks")))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
+        MetadataResponseTopic created = describe(named("shop.clicks").setAllowAutoTopicCreation(true));
+
+        assertThat(created.partitions()).hasSize(8);
+        assertThat(describe(withId(created.topicId())).name()).isEqualTo("shop.clicks");
+        assertThat(errorOf(describe(withId(new Uuid(1, 1))))).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+        assertThat(errorOf(describe(named("a b")))).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+        assertThat(metadata(new MetadataRequestData(), 0).topics().find("shop.clicks"))
+                .isNotNull();
+        assertThat(metadata(new MetadataRequestData(), 1).topics().size()).isZero();
+        assertThat(metadata(new MetadataRequestData().setTopics(null), 1)
+                        .topics()
+                        .find("shop.clicks"))
+                .isNotNull();
+    }
+
+    @Test
+    void topicThatTheLeaderHasJustCreatedIsNeverUnknown() throws Exception {
+        var admin = cluster.admin(leader);
+        for (int queues = 1; queues <= (LongRun.ENABLED ? 30 : 1); queues++) {
+            admin.createTopic(CreateTopicRequest.newBuilder()
+                    .setName("t" + queues)
+                    .setQueueCount(queues)
+                    .build());
+
+            assertThat(describe(named("t" + queues)).partitions()).hasSize(queues);
+        }
+    }
+
+    @Test
+    void allRequestsNameTheSameLeader() {
+        var partition = describe(named("led").setAllowAutoTopicCreation(true))
+                .partitions()
+                .get(0);
+        DescribeClusterResponseData described = client.call(new DescribeClusterRequestData(), 1);
+        FindCoordinatorResponseData single = client.call(new FindCoordinatorRequestData().setKey("g"), 0);
+        FindCoordinatorResponseData batch =
+                client.call(new FindCoordinatorRequestData().setCoordinatorKeys(List.of("b", "a")), 4);
+
+        assertThat(List.of(described.controllerId(), single.nodeId())).containsOnly(partition.leaderId());
+        assertThat(described.brokers().find(partition.leaderId()).port()).isEqualTo(portOf(leader));
+        assertThat(batch.coordinators())
+                .extracting(found -> found.key() + found.port())
+                .containsExactly("b" + portOf(leader), "a" + portOf(leader));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "apache-kafka-java, UNSUPPORTED_VERSION",
+        "confluent-kafka-python, TRANSACTIONAL_ID_AUTHORIZATION_FAILED"
+    })
+    void transactionalIdGetsAnErrorThatTheClientDoesNotRetry(String software, Errors expected) {
+        client.call(new ApiVersionsRequestData().setClientSoftwareName(software).setClientSoftwareVersion("1"), 3);
+
+        FindCoordinatorResponseData response = client.call(
+                new FindCoordinatorRequestData().setKeyType((byte) 1).setKey("tx"), 2);
+
+        assertThat(Errors.forCode(response.errorCode())).isEqualTo(expected);
+        assertThat(response.errorMessage()).contains("transactional.id");
+    }
+
+    @Test
+    @LongRun
+    void deadLeaderIsReportedAsOfflineUntilItReturns() {
+        MetadataRequestData request = named("failover").setAllowAutoTopicCreation(true);
+        var before = describe(request).partitions().get(0);
+        int followerPort = portOf(leader % REPLICAS + 1);
+
+        cluster.broker(leader).kill();
+        cluster.stopBroker(leader);
+        cluster.awaitLeader();
+
+        // A replica closes its connections if the election takes long.
+        client.close();
+        client = new KafkaTestClient(followerPort);
+        await().untilAsserted(() -> {
+            MetadataResponseData response = metadata(request, 12);
+            var after = response.topics().find("failover").partitions().get(0);
+            assertThat(after.leaderEpoch()).isGreaterThan(before.leaderEpoch());
+            assertThat(after.replicaNodes()).isEqualTo(before.replicaNodes());
+            assertThat(after.offlineReplicas()).containsExactly(before.leaderId());
+            assertThat(response.brokers().stream().map(broker -> broker.nodeId()))
+                    .hasSize(2)
+                    .isEqualTo(after.isrNodes())
+                    .contains(after.leaderId());
+        });
+        cluster.startBroker(leader);
+        await().untilAsserted(
+                        () -> assertThat(metadata(request, 12).brokers().size()).isEqualTo(3));
+    }
+
+    private int portOf(int replica) {
+        return cluster.broker(replica).clientAddress().port();
+    }
+
+    private static MetadataRequestData named(String name) {
+        return new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(List.of(new MetadataRequestTopic().setName(name)));
+    }
+
+    private static MetadataRequestData withId(Uuid id) {
+        return new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setTopicId(id)));
+    }
+
+    private MetadataResponseData metadata(MetadataRequestData request, int version) {
+        return client.call(request, version);
+    }
+
+    /** Retries as clients do, because a slow host can exceed the wait for the leader. */
+    private MetadataResponseTopic describe(MetadataRequestData request) {
+        return await().pollDelay(Duration.ZERO)
+                .until(
+                        () -> metadata(request, 12).topics().iterator().next(),
+                        topic -> errorOf(topic) != Errors.LEADER_NOT_AVAILABLE);
+    }
+
+    private static Errors errorOf(MetadataResponseTopic topic) {
+        return Errors.forCode(topic.errorCode());
+    }
+}
