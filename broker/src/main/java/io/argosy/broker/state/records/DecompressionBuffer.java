@@ -29,7 +29,7 @@ final class DecompressionBuffer {
     /** Returns the array, with at least the given number of free bytes after {@link #size}. */
     byte[] reserve(int bytes) {
         if (array.length - size < bytes) {
-            array = Arrays.copyOf(array, Math.max(size + bytes, Math.min(bytesMax + 1, 2 * array.length)));
+            array = Arrays.copyOf(array, Math.max(size + bytes, Math.min(bytesMax + 2 * bytes, 2 * array.length)));
         }
         return array;
     }

@@ -14,6 +14,9 @@ public final class RecordBatchValidator {
     private static final long TIMESTAMP_AHEAD_MILLIS_MAX = Duration.ofHours(1).toMillis();
     private static final int TRANSACTION_FLAGS = 0x30;
 
+    /** The timestamp type and the mark of compaction. A tool that copies fetched batches may leave them set. */
+    private static final int BROKER_FLAGS = RecordBatch.LOG_APPEND_TIME_FLAG | 0x40;
+
     /** A decoder that fails has not reported its last block, so that block counts with the largest size of any codec. */
     private static final int FAILED_BLOCK_BYTES = 4 << 20;
 
@@ -38,8 +41,8 @@ public final class RecordBatchValidator {
     }
 
     /**
-     * Returns the batch to store. That is a view of the bytes, or a corrected copy if the header's highest timestamp is
-     * wrong: some clients, such as sarama, leave that field to the broker.
+     * Returns the batch to store. That is a view of the bytes, or a copy with a corrected header: some clients, such as
+     * sarama, leave the highest timestamp to the broker.
      *
      * @throws InvalidBatchException unless the bytes are exactly one valid batch
      */
@@ -59,21 +62,27 @@ public final class RecordBatchValidator {
                     "the timestamp " + maxTimestampMillis + " is more than an hour ahead of the broker's time "
                             + nowMillis + "; check the producer's clock, and that it sends milliseconds");
         }
-        if (maxTimestampMillis == batch.maxTimestampMillis()) {
+        short attributes = bytes.getShort(bytes.position() + RecordBatch.ATTRIBUTES_POSITION);
+        if (maxTimestampMillis == batch.maxTimestampMillis() && (attributes & BROKER_FLAGS) == 0) {
             return batch;
         }
         ByteBuffer copy =
                 ByteBuffer.allocate(batch.sizeBytes()).put(batch.bytes()).flip();
+        copy.putShort(RecordBatch.ATTRIBUTES_POSITION, (short) (attributes & ~BROKER_FLAGS));
         copy.putLong(RecordBatch.MAX_TIMESTAMP_POSITION, maxTimestampMillis);
         return RecordBatch.of(copy.putInt(RecordBatch.CHECKSUM_POSITION, RecordBatch.checksumOf(copy)));
     }
 
     private RecordBatch validateHeader(ByteBuffer bytes) {
+        require(bytes.limit() > RecordBatch.FORMAT_POSITION, "the record batch is missing");
+        int format = Byte.toUnsignedInt(bytes.get(RecordBatch.FORMAT_POSITION));
+        if (format > RecordBatch.FORMAT || bytes.getInt(RecordBatch.LENGTH_POSITION) < 0) {
+            throw new InvalidBatchException(Problem.CORRUPT, "the record batch has an impossible format or length");
+        }
         require(
-                bytes.limit() <= RecordBatch.FORMAT_POSITION
-                        || bytes.get(RecordBatch.FORMAT_POSITION) == RecordBatch.FORMAT,
+                format == RecordBatch.FORMAT,
                 "only record format 2 is supported; configure the client for Kafka 0.11 or later");
-        require(RecordBatch.isComplete(bytes), "the record batch is missing or truncated");
+        require(RecordBatch.isComplete(bytes), "the record batch is truncated");
         RecordBatch batch = RecordBatch.of(bytes);
         require(batch.sizeBytes() == bytes.limit(), "a request must have exactly one record batch for each partition");
         requireAtMost(batchBytesMax, batch.sizeBytes(), "bytes");
@@ -82,10 +91,7 @@ public final class RecordBatchValidator {
         }
         int flags = bytes.getShort(RecordBatch.ATTRIBUTES_POSITION) & ~RecordBatch.CODEC_MASK;
         require((flags & TRANSACTION_FLAGS) == 0, "transactional and control batches are not supported");
-        if (flags == RecordBatch.LOG_APPEND_TIME_FLAG) {
-            throw new InvalidBatchException(Problem.TIMESTAMP, "a producer must use the timestamp type CreateTime");
-        }
-        require(flags == 0, "the batch has attributes that a producer must not set");
+        require((flags & ~BROKER_FLAGS) == 0, "the batch has unknown attributes");
         require(bytes.getLong(0) == 0, "the base offset of the batch must be 0");
         require(
                 batch.count() > 0 && bytes.getInt(RecordBatch.LAST_OFFSET_DELTA_POSITION) == batch.count() - 1,

@@ -69,11 +69,14 @@ public enum RecordCodec {
 
     /** A class of its own, so that the other codecs work without the library. */
     private static final class Zstandard {
+        /** The library skips checks for a frame that fits one read, so reads have the same size as in Kafka's client. */
+        private static final int READ_BYTES = 16 << 10;
+
         static void decode(ByteBuffer source, DecompressionBuffer target) throws IOException {
             var bytes = new ByteArrayInputStream(source.array(), source.arrayOffset(), source.limit());
             try (InputStream stream = new ZstdInputStreamNoFinalizer(bytes, RecyclingBufferPool.INSTANCE)) {
                 int read;
-                while ((read = stream.read(target.reserve(1), target.size(), target.writableBytes())) >= 0) {
+                while ((read = stream.read(target.reserve(READ_BYTES), target.size(), READ_BYTES)) >= 0) {
                     target.advance(read);
                 }
             }
