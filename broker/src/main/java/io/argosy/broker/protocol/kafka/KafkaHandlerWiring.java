@@ -4,6 +4,7 @@ import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.server.listener.NonGrpcProtocol;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.wire.grpc.DaemonThreads;
+import java.security.SecureRandom;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 
@@ -44,6 +45,14 @@ public final class KafkaHandlerWiring {
         handlers.add(OffsetFetch.API, groupOffsets::fetch);
         handlers.add(Fetch.API, (request, call) -> new FetchHandler(services, request, call).start());
         handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(services, request, call).start());
+        handlers.add(
+                Produce.API,
+                new ProduceHandler(
+                        services.api().recordBatchPublisher(),
+                        services.metadata(),
+                        services.leadership(),
+                        services.timers()::nanoTime));
+        handlers.add(InitProducerId.API, new InitProducerIdHandler(new SecureRandom()));
         return handlers;
     }
 }

@@ -1,0 +1,290 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ClusterMetadataApi.Leader;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.RecordBatchPublisher;
+import io.argosy.broker.api.RecordBatchPublisher.Result;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordCodec;
+import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.wire.grpc.ByteStringArrayView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves Produce requests. A connection's next request starts once all batches of this one are proposed, so batches enter
+ * the log in the order in which they were sent, and wait for their commit together. Every value of {@code acks} is stored
+ * like {@code acks=all}.
+ */
+final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Response> {
+    private static final int RECORD_BATCH_VERSION_MIN = 3;
+    private static final int ZSTD_VERSION_MIN = 7;
+
+    /** Only so many errors of a response have a text, so that a request for many partitions gets no huge response. */
+    private static final int ERROR_TEXTS_MAX = 128;
+
+    private final RecordBatchPublisher publisher;
+    private final ClusterMetadataApi metadata;
+    private final LeadershipView leadership;
+    private final DecompressionRateLimiter decompressionLimiter;
+    private final SequenceGapTracker gaps = new SequenceGapTracker();
+
+    ProduceHandler(
+            RecordBatchPublisher publisher,
+            ClusterMetadataApi metadata,
+            LeadershipView leadership,
+            LongSupplier nanoClock) {
+        this.publisher = publisher;
+        this.metadata = metadata;
+        this.leadership = leadership;
+        this.decompressionLimiter = new DecompressionRateLimiter(nanoClock);
+    }
+
+    @Override
+    public void handle(Produce.Request request, KafkaCall<Produce.Response> call) {
+        Operation operation = new Operation(request, call);
+        if (operation.hasCompressedBatch) {
+            call.execute(operation::publish);
+        } else {
+            operation.publish();
+        }
+    }
+
+    /** One request. The thread that ends its last partition responds. */
+    private final class Operation {
+        private final Produce.Request request;
+        private final KafkaCall<Produce.Response> call;
+        private final String user;
+        private final List<Partition> partitions = new ArrayList<>();
+        private final AtomicInteger errorCount = new AtomicInteger();
+
+        /** The partitions without a result, plus one until {@link #publish} ends. */
+        private final AtomicInteger unfinished;
+
+        private boolean hasCompressedBatch;
+        private long batchBytes;
+        private volatile boolean redirects;
+
+        Operation(Produce.Request request, KafkaCall<Produce.Response> call) {
+            this.request = request;
+            this.call = call;
+            this.user = call.context().identity().user();
+            for (Produce.RequestTopic topic : request.topicData()) {
+                for (Produce.RequestPartition data : topic.partitionData()) {
+                    ByteBuffer bytes =
+                            data.records() == null ? ByteBuffer.allocate(0) : ByteStringArrayView.of(data.records());
+                    Partition partition = new Partition(new QueueName(topic.name(), data.index()), bytes);
+                    partitions.add(partition);
+                    hasCompressedBatch |= partition.header != null && !partition.header.hasCodec(RecordCodec.NONE);
+                    batchBytes += bytes.remaining();
+                }
+            }
+            this.unfinished = new AtomicInteger(partitions.size() + 1);
+        }
+
+        void publish() {
+            if (call.version() < RECORD_BATCH_VERSION_MIN) {
+                failAll(
+                        KafkaError.UNSUPPORTED_VERSION,
+                        "the request version is too old; configure the client for Kafka 0.11 or later");
+            } else if (request.acks() < -1 || request.acks() > 1) {
+                failAll(KafkaError.INVALID_REQUIRED_ACKS, "acks must be 0, 1 or all");
+            } else if (request.transactionalId() != null
+                    && !request.transactionalId().isEmpty()) {
+                failAll(
+                        FindCoordinatorHandler.transactionError(call),
+                        "transactions are not supported; remove transactional.id");
+            } else if (leadership.view().isLeader()) {
+                propose();
+            } else {
+                partitions.forEach(Partition::notLeader);
+            }
+            finishOne();
+            call.startNext();
+        }
+
+        private void failAll(KafkaError error, String reason) {
+            partitions.forEach(partition -> partition.end(error, reason));
+        }
+
+        private void propose() {
+            RecordBatchPublisher.Writer writer = publisher.openWriter(
+                    call.context(), decompressionLimiter.allowedBytes(user, call.connection(), batchBytes));
+            Iterator<Partition> rest = partitions.iterator();
+            for (Produce.RequestTopic topic : request.topicData()) {
+                Optional<BrokerError> pinError = metadata.ensurePinned(call.context(), topic.name());
+                for (int i = 0; i < topic.partitionData().size(); i++) {
+                    Partition partition = rest.next();
+                    if (pinError.isPresent()) {
+                        partition.reject(pinError.get());
+                    } else if (call.version() < ZSTD_VERSION_MIN
+                            && partition.header != null
+                            && partition.header.hasCodec(RecordCodec.ZSTD)) {
+                        partition.end(
+                                KafkaError.UNSUPPORTED_COMPRESSION_TYPE,
+                                "Zstandard needs a client for Kafka 2.1 or later");
+                    } else {
+                        writer.publish(partition.queue, partition.bytes, partition);
+                    }
+                }
+            }
+            writer.flush();
+            decompressionLimiter.recordDecompressedBytes(
+                    user, call.connection(), batchBytes, writer.decompressedBytes());
+        }
+
+        private void finishOne() {
+            if (unfinished.decrementAndGet() > 0) {
+                return;
+            }
+            if (request.acks() != 0) {
+                call.respond(response());
+            } else if (errorCount.get() == 0) {
+                call.endWithoutResponse();
+            } else {
+                call.closeConnection("a batch was rejected, and a producer with acks=0 reads no response");
+            }
+        }
+
+        private Produce.Response response() {
+            // A replica that has just stepped down may still see itself as the leader.
+            Optional<Leader> leader = redirects && !leadership.view().isLeader() ? metadata.leader() : Optional.empty();
+            List<Produce.ResponseTopic> topics =
+                    new ArrayList<>(request.topicData().size());
+            Iterator<Partition> rest = partitions.iterator();
+            for (Produce.RequestTopic topic : request.topicData()) {
+                List<Produce.ResponsePartition> results =
+                        new ArrayList<>(topic.partitionData().size());
+                while (results.size() < topic.partitionData().size()) {
+                    results.add(rest.next().response(leader));
+                }
+                topics.add(new Produce.ResponseTopic(topic.name(), results));
+            }
+            return new Produce.Response(
+                    topics,
+                    0,
+                    leader.map(Leader::node)
+                            .map(node -> List.of(new Node(node.id(), node.host(), node.port(), null)))
+                            .orElse(List.of()));
+        }
+
+        /** One batch and its result. */
+        private final class Partition implements Completion<Result> {
+            private final QueueName queue;
+            private final ByteBuffer bytes;
+
+            /** Not validated; null if the batch is truncated. */
+            private final @Nullable RecordBatch header;
+
+            private KafkaError error = KafkaError.NONE;
+            private @Nullable String errorText;
+            private long baseOffset = -1;
+            private long minOffset = -1;
+
+            Partition(QueueName queue, ByteBuffer bytes) {
+                this.queue = queue;
+                this.bytes = bytes;
+                this.header = RecordBatch.isComplete(bytes) ? RecordBatch.of(bytes) : null;
+            }
+
+            @Override
+            public void complete(Result result) {
+                baseOffset = result.outcome().baseOffset();
+                minOffset = result.minOffset();
+                switch (result.outcome().status()) {
+                    case STORED, DUPLICATE -> end(KafkaError.NONE, "");
+                    case UNKNOWN_PRODUCER ->
+                        end(
+                                unknownProducerError(),
+                                "the partition does not know the producer, so its sequence must begin at 0");
+                    case STALE_EPOCH ->
+                        end(KafkaError.INVALID_PRODUCER_EPOCH, "the producer has already used a higher epoch");
+                    case OUT_OF_SEQUENCE ->
+                        end(
+                                KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                                "the batch does not follow the producer's last stored batch");
+                    case NO_SUCH_QUEUE -> end(KafkaError.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted");
+                }
+            }
+
+            /**
+             * librdkafka recovers only from UNKNOWN_PRODUCER_ID. The Java client recovers from both errors, but after that
+             * one it raises its epoch even while its first batch is still in flight, as it can be during a failover.
+             */
+            private KafkaError unknownProducerError() {
+                return call.clientSoftware().equals("apache-kafka-java")
+                        ? KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER
+                        : KafkaError.UNKNOWN_PRODUCER_ID;
+            }
+
+            @Override
+            public void reject(BrokerError rejection) {
+                end(errorOf(rejection), rejection.text());
+            }
+
+            @Override
+            public void notLeader() {
+                redirects = true;
+                end(KafkaError.NOT_LEADER_OR_FOLLOWER, "this replica is not the leader");
+            }
+
+            /** Clients take NOT_LEADER_OR_FOLLOWER as proof that the batch was not stored. */
+            @Override
+            public void outcomeUnknown() {
+                end(KafkaError.REQUEST_TIMED_OUT, "the leader changed, and the batch may have been stored");
+            }
+
+            @Override
+            public boolean isCancelled() {
+                return call.isCancelled();
+            }
+
+            @Override
+            public void onCancel(Runnable action) {
+                call.onCancel(action);
+            }
+
+            private void end(KafkaError result, String reason) {
+                error = header != null && header.isIdempotent() ? gaps.errorFor(user, queue, header, result) : result;
+                if (error != KafkaError.NONE && errorCount.incrementAndGet() <= ERROR_TEXTS_MAX) {
+                    errorText = reason;
+                    call.rejected(error, "partition " + queue.queueId() + " of " + queue.topic() + ": " + reason);
+                }
+                finishOne();
+            }
+
+            private Produce.ResponsePartition response(Optional<Leader> leader) {
+                CurrentLeader hint = error == KafkaError.NOT_LEADER_OR_FOLLOWER && leader.isPresent()
+                        ? new CurrentLeader(
+                                leader.get().node().id(), leader.get().epoch())
+                        : null;
+                return new Produce.ResponsePartition(
+                        queue.queueId(), error, baseOffset, -1, minOffset, List.of(), errorText, hint);
+            }
+        }
+    }
+
+    private static KafkaError errorOf(BrokerError error) {
+        return switch (error.code()) {
+            case TOPIC_NOT_FOUND -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
+            case ILLEGAL_TOPIC -> KafkaError.INVALID_TOPIC_EXCEPTION;
+            case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
+            case MESSAGE_CORRUPTED -> KafkaError.CORRUPT_MESSAGE;
+            case PAYLOAD_TOO_LARGE -> KafkaError.MESSAGE_TOO_LARGE;
+            case ILLEGAL_DELIVERY_TIME -> KafkaError.INVALID_TIMESTAMP;
+            case BAD_REQUEST, MESSAGE_PROPERTY_CONFLICT_WITH_TYPE -> KafkaError.INVALID_RECORD;
+            // Every client retries after this error, and knows that nothing was stored.
+            default -> KafkaError.NOT_ENOUGH_REPLICAS;
+        };
+    }
+}

@@ -1,0 +1,54 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.state.records.RecordBatch;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Hides the gaps in sequence numbers that a temporary error causes. The batches in flight behind a rejected one are out of
+ * sequence. A client that is told so raises its epoch for all partitions, and then stores its unacknowledged batches
+ * twice. Those batches therefore get a temporary error too.
+ *
+ * <p>Each temporary error hides one sequence error of the next batch. A producer that has given up the rejected batch
+ * thus learns of the gap at its next attempt. This class only chooses between errors, never what is stored. Thread-safe.
+ */
+final class SequenceGapTracker {
+    private static final int GAPS_MAX = 1 << 15;
+
+    /** It holds a hash of the user and topic, because a client can send very long names. A collision causes one retry. */
+    private record Position(int nameHash, int queueId, long producerId, short epoch, int sequence) {}
+
+    /** The batches that directly follow a temporarily rejected one, oldest first. */
+    private final Set<Position> afterGaps = new LinkedHashSet<>();
+
+    /** Records the result of an idempotent producer's batch, and returns the error that the client must get. */
+    synchronized KafkaError errorFor(String user, QueueName queue, RecordBatch batch, KafkaError error) {
+        if (error == KafkaError.NONE && afterGaps.isEmpty()) {
+            return error;
+        }
+        boolean followsGap = afterGaps.remove(position(user, queue, batch, 0));
+        boolean outOfSequence =
+                error == KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER || error == KafkaError.UNKNOWN_PRODUCER_ID;
+        KafkaError reported = followsGap && outOfSequence ? KafkaError.NOT_ENOUGH_REPLICAS : error;
+        Position next = position(user, queue, batch, batch.count());
+        switch (reported) {
+            case NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION ->
+                afterGaps.add(next);
+            default -> afterGaps.remove(next);
+        }
+        if (afterGaps.size() > GAPS_MAX) {
+            afterGaps.remove(afterGaps.iterator().next());
+        }
+        return reported;
+    }
+
+    private static Position position(String user, QueueName queue, RecordBatch batch, int skippedRecords) {
+        return new Position(
+                31 * user.hashCode() + queue.topic().hashCode(),
+                queue.queueId(),
+                batch.producerId(),
+                batch.producerEpoch(),
+                RecordBatch.sequenceAfter(batch.baseSequence(), skippedRecords));
+    }
+}
