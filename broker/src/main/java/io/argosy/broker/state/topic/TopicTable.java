@@ -114,12 +114,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             totalQueueCount = counters.getLong();
         });
         lifecycle.load(store);
-        version = appliedVersion;
         nextTopicIdAtLoad = nextId;
         store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
             put(decode(ByteBuffer.wrap(key).getInt(), value));
             return true;
         });
+        // Readers continue during a reload, and must not miss a topic of the version that they see.
+        byName.values().removeIf(topic -> !topic.equals(topicOrNull(topic.topicId())));
+        version = appliedVersion;
     }
 
     // The following methods may be called on any thread.
@@ -325,7 +327,6 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         pendingChanges.clear();
         dirtyIds.clear();
         softDeletedTopics.clear();
-        byName.clear();
         byId = new @Nullable TopicView[16];
         load(store);
         settingsChangeCount.incrementAndGet();

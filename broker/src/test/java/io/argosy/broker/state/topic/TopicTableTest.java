@@ -16,10 +16,13 @@ import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicCatalog.Change;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +44,26 @@ class TopicTableTest {
 
     private TopicCommandOutcome delete(String name) {
         return leader.commit(new DeleteTopic(1, name), TopicCommandOutcome.class);
+    }
+
+    @Test
+    void readersMissNoTopicOfTheVisibleVersionWhileASnapshotIsLoaded() {
+        create("kept", 1);
+        create("deleted", 1);
+        TopicTable lagging = new TopicTable(store);
+        delete("deleted");
+        create("new", 1);
+        InvocationHandler checkBeforeEachRead = (proxy, method, arguments) -> {
+            assertThat(lagging.topic("kept")).isPresent();
+            assertThat(lagging.version()).isEqualTo(2);
+            return method.invoke(store, arguments);
+        };
+
+        lagging.reload((StateStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {StateStore.class}, checkBeforeEachRead));
+
+        assertThat(lagging.all()).isEqualTo(leader.topics.all());
+        assertThat(lagging.version()).isEqualTo(4);
     }
 
     @Test
