@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +15,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -152,6 +155,30 @@ final class KafkaMetadataTest {
         cluster.startBroker(leader);
         await().untilAsserted(
                         () -> assertThat(metadata(request, 12).brokers().size()).isEqualTo(3));
+    }
+
+    @Test
+    void firstFetchPinsTheTopicAndIsAudited() throws Exception {
+        var admin = cluster.admin(leader);
+        var topic = DescribeTopicRequest.newBuilder().setName("read").build();
+        describe(named("read").setAllowAutoTopicCreation(true));
+        assertThat(admin.describeTopic(topic).getTopic().getPinned()).isFalse();
+
+        try (KafkaTestClient consumer = new KafkaTestClient(portOf(leader))) {
+            var fetched = new FetchRequestData.FetchTopic()
+                    .setTopic("read")
+                    .setPartitions(List.of(new FetchRequestData.FetchPartition()));
+            consumer.call(new FetchRequestData().setTopics(List.of(fetched)), 11);
+        }
+
+        await().untilAsserted(() -> assertThat(admin.listChanges(ListChangesRequest.getDefaultInstance())
+                        .getChangesList())
+                .filteredOn(change ->
+                        change.hasOutcome() && change.getNote().getResource().equals("topic:read"))
+                .extracting(change -> change.getNote().getBy().getUser() + " "
+                        + change.getNote().getAction())
+                .containsExactly("(anonymous) pin topic"));
+        assertThat(admin.describeTopic(topic).getTopic().getPinned()).isTrue();
     }
 
     private int portOf(int replica) {
