@@ -196,6 +196,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             return Step.BLOCKED;
         }
         if (incoming == null) {
+            if (input.readableBytes() >= Integer.BYTES && !acceptsSize(input.getInt(input.readerIndex()))) {
+                return Step.BLOCKED;
+            }
             if (input.readableBytes() < PREFIX_BYTES) {
                 return Step.NEEDS_INPUT;
             }
@@ -221,18 +224,24 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         return Step.STARTED;
     }
 
-    /** Checks the prefix of the next frame. Returns null if the frame is rejected, or must wait for earlier requests. */
-    private @Nullable IncomingFrame beginFrame() {
-        int size = input.getInt(input.readerIndex());
-        int key = input.getShort(input.readerIndex() + Integer.BYTES);
-        int version = input.getShort(input.readerIndex() + Integer.BYTES + Short.BYTES);
-        KafkaHandlerTable.Entry<?, ?> entry = protocol.handlers.find(key, version);
+    private boolean acceptsSize(int size) {
         if (size < FRAME_BYTES_MIN || size > FRAME_BYTES_MAX) {
             reject(
                     CloseCause.INVALID_FRAME,
                     "a request has " + size + " bytes, but must have from " + FRAME_BYTES_MIN + " to "
                             + FRAME_BYTES_MAX);
-        } else if (entry == null) {
+            return false;
+        }
+        return true;
+    }
+
+    /** Checks the API of the next frame. Returns null if the frame is rejected, or must wait for earlier requests. */
+    private @Nullable IncomingFrame beginFrame() {
+        int size = input.getInt(input.readerIndex());
+        int key = input.getShort(input.readerIndex() + Integer.BYTES);
+        int version = input.getShort(input.readerIndex() + Integer.BYTES + Short.BYTES);
+        KafkaHandlerTable.Entry<?, ?> entry = protocol.handlers.find(key, version);
+        if (entry == null) {
             reject(CloseCause.UNSUPPORTED_API, "version " + version + " of API key " + key + " is not supported");
         } else if (context().channel().isWritable()
                 && calls.size() < OPEN_REQUESTS_MAX
