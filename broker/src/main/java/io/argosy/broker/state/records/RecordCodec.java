@@ -17,16 +17,22 @@ import net.jpountz.lz4.LZ4Exception;
  * and one that they cannot read would block its queue. The decoders therefore accept only forms that all clients read.
  */
 public enum RecordCodec {
-    NONE,
-    GZIP,
-    SNAPPY,
-    LZ4,
-    ZSTD;
+    NONE(0),
+    GZIP(1),
+    SNAPPY(2),
+    LZ4(3),
+    ZSTD(4);
 
     private static final RecordCodec[] VALUES = values();
 
+    private final int code;
+
+    RecordCodec(int code) {
+        this.code = code;
+    }
+
     int code() {
-        return ordinal();
+        return code;
     }
 
     static RecordCodec ofCode(int code) {

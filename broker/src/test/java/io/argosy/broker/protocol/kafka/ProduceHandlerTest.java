@@ -104,7 +104,11 @@ class ProduceHandlerTest {
     void pipelinedBatchesOfAllCodecsWaitTogetherAndKeepTheirOrder() throws Exception {
         leader.raft.pauseCommits();
         for (int i = 0; i < 20; i++) {
-            client.send(produce("t", sequenced(i).codec(RecordCodec.values()[i % 5])), VERSION);
+            client.send(
+                    produce(
+                            "t",
+                            sequenced(i).codec(List.of(RecordCodec.values()).get(i % 5))),
+                    VERSION);
         }
         // The lookup of this request shows that all others are proposed.
         client.send(produce("t"), VERSION);
