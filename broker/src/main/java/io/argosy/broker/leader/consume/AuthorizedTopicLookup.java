@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves the queues of a request, and checks a topic only once for its adjacent queues. Not thread-safe. */
 final class AuthorizedTopicLookup {
-    private static final BrokerError NO_SUCH_QUEUE =
-            new BrokerError(ErrorCode.NOT_FOUND, "the topic has no such queue");
 
     private final TopicAccessChecker topicAccess;
     private final Caller caller;
@@ -46,7 +44,7 @@ final class AuthorizedTopicLookup {
             throw requireNonNull(error);
         }
         if (!topic.hasQueue(queue.queueId())) {
-            throw NO_SUCH_QUEUE;
+            throw new BrokerError(ErrorCode.NOT_FOUND, "the topic has no such queue");
         }
         return topic.topicId();
     }

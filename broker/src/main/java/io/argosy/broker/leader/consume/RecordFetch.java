@@ -38,8 +38,6 @@ final class RecordFetch {
 
     private static final int RANGES_PER_QUEUE_MAX = 4096;
     private static final int UNKNOWN = -1;
-    private static final BrokerError OUT_OF_RANGE =
-            new BrokerError(ErrorCode.OFFSET_NOT_FOUND, "the offset is out of range");
 
     private enum Confirmation {
         NOT_REQUESTED,
@@ -199,12 +197,10 @@ final class RecordFetch {
         queue.topicId = queue.topicId == UNKNOWN ? topicId : queue.topicId;
         queue.bounds =
                 new Bounds(index.minOffset(queue.topicId, queue.id()), index.maxOffset(queue.topicId, queue.id()));
-        if (service.isDeleted(queue.topicId)) {
-            return Optional.of(RecordReadService.TOPIC_DELETED);
-        }
+        service.requireTopic(queue.topicId);
         long offset = queue.request.offset();
         return offset < queue.bounds.minOffset() || offset > queue.bounds.maxOffset()
-                ? Optional.of(OUT_OF_RANGE)
+                ? Optional.of(new BrokerError(ErrorCode.OFFSET_NOT_FOUND, "the offset is out of range"))
                 : Optional.empty();
     }
 

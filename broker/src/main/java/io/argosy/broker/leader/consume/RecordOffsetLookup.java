@@ -97,9 +97,8 @@ final class RecordOffsetLookup {
                     yield search.advance();
                 }
             };
-            return service.isDeleted(topicId)
-                    ? Optional.of(OffsetResult.failed(RecordReadService.TOPIC_DELETED))
-                    : result;
+            service.requireTopic(topicId);
+            return result;
         } catch (RuntimeException e) {
             return Optional.of(OffsetResult.failed(RecordReadService.errorOf(e, caller)));
         }

@@ -27,8 +27,6 @@ import org.slf4j.LoggerFactory;
 
 /** Implements {@link RecordReader}, and holds the dependencies of its requests. Thread-safe. */
 public final class RecordReadService implements RecordReader {
-    static final BrokerError TOPIC_DELETED = new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the topic was deleted");
-
     private static final Logger log = LoggerFactory.getLogger(RecordReadService.class);
 
     final QueueIndex queues;
@@ -71,9 +69,11 @@ public final class RecordReadService implements RecordReader {
         var unused = quorumRound.get().whenComplete((index, failure) -> callback.accept(failure == null));
     }
 
-    /** Call this after reading offsets, because those of a purged topic are 0. */
-    boolean isDeleted(int topicId) {
-        return topicAccess.topics().topic(topicId).isEmpty();
+    /** Throws if the topic was deleted. Call this after reading offsets, because those of a purged topic are 0. */
+    void requireTopic(int topicId) {
+        if (topicAccess.topics().topic(topicId).isEmpty()) {
+            throw new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the topic was deleted");
+        }
     }
 
     /** Returns the error for a read that has thrown an exception, and logs an unexpected one. */

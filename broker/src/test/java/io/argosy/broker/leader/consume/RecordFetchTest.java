@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.RecordReadFixture.from;
+import static io.argosy.broker.leader.consume.RecordReadFixture.queueAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecordReader.QueueRead;
@@ -31,9 +31,9 @@ class RecordFetchTest {
         broker.publish(batch("c", "d"), 1, 0);
         broker.publishMessages("e", "f");
 
-        assertThat(broker.fetch(from(0, 1)).outcome()).isEqualTo("0a 1b 2c 3d 4e 5f");
-        assertThat(broker.fetch(from(0, 3)).outcome()).isEqualTo("2c 3d 4e 5f");
-        assertThat(broker.fetch(from(0, 5)).outcome()).isEqualTo("5f");
+        assertThat(broker.fetch(queueAt(0, 1)).outcome()).isEqualTo("0a 1b 2c 3d 4e 5f");
+        assertThat(broker.fetch(queueAt(0, 3)).outcome()).isEqualTo("2c 3d 4e 5f");
+        assertThat(broker.fetch(queueAt(0, 5)).outcome()).isEqualTo("5f");
     }
 
     @Test
@@ -41,16 +41,17 @@ class RecordFetchTest {
         Stream.of("a", "b", "c").forEach(value -> broker.publish(batch(value), 1, 2));
 
         for (int limit : List.of(Integer.MIN_VALUE, 0, 1, BATCH_BYTES - 1)) {
-            assertThat(broker.fetch(1, limit, from(0, 0), from(2, 0), from(1, 0))
+            assertThat(broker.fetch(1, limit, queueAt(0, 0), queueAt(2, 0), queueAt(1, 0))
                             .outcome())
                     .isEqualTo("|0a|");
-            assertThat(broker.fetch(from(1, 0, limit), from(2, 0, limit)).outcome())
+            assertThat(broker.fetch(queueAt(1, 0, limit), queueAt(2, 0, limit)).outcome())
                     .isEqualTo("0a|");
         }
-        assertThat(broker.fetch(from(1, 0, 2 * BATCH_BYTES), from(2, 0, 2 * BATCH_BYTES - 1))
+        assertThat(broker.fetch(queueAt(1, 0, 2 * BATCH_BYTES), queueAt(2, 0, 2 * BATCH_BYTES - 1))
                         .outcome())
                 .isEqualTo("0a 1b|0a");
-        assertThat(broker.fetch(1, 4 * BATCH_BYTES, from(1, 0), from(2, 0)).outcome())
+        assertThat(broker.fetch(1, 4 * BATCH_BYTES, queueAt(1, 0), queueAt(2, 0))
+                        .outcome())
                 .isEqualTo("0a 1b 2c|0a");
     }
 
@@ -59,8 +60,8 @@ class RecordFetchTest {
         broker.publishMessages("a", "b".repeat(1000));
         broker.publish(batch("c"), 0);
 
-        assertThat(broker.fetch(from(0, 0, 500)).outcome()).isEqualTo("0a");
-        assertThat(broker.fetch(from(0, 1, 500)).outcome()).isEqualTo("1b");
+        assertThat(broker.fetch(queueAt(0, 0, 500)).outcome()).isEqualTo("0a");
+        assertThat(broker.fetch(queueAt(0, 1, 500)).outcome()).isEqualTo("1b");
     }
 
     @Test
@@ -69,7 +70,7 @@ class RecordFetchTest {
         broker.responseBytesMax = BATCH_BYTES + 1;
 
         for (String expected : List.of("0a||", "|0a|", "||0a", "0a||")) {
-            assertThat(broker.fetch(from(0, 0), from(1, 0), from(2, 0)).outcome())
+            assertThat(broker.fetch(queueAt(0, 0), queueAt(1, 0), queueAt(2, 0)).outcome())
                     .isEqualTo(expected);
         }
     }
@@ -79,7 +80,8 @@ class RecordFetchTest {
         int count = RecordFetch.COSTLY_READS_MAX + 1;
         broker.publish(batch("a"), IntStream.range(0, count).toArray());
         broker.leader.raft.setCacheEnabled(false);
-        QueueRead[] all = IntStream.range(0, count).mapToObj(id -> from(id, 0)).toArray(QueueRead[]::new);
+        QueueRead[] all =
+                IntStream.range(0, count).mapToObj(id -> queueAt(id, 0)).toArray(QueueRead[]::new);
 
         assertThat(broker.fetch(all).outcome()).isEqualTo("0a|".repeat(count - 1));
         assertThat(broker.fetch(all).outcome()).isEqualTo("0a|".repeat(count - 2) + "|0a");
@@ -90,10 +92,10 @@ class RecordFetchTest {
         broker.publish(batch("a"), 0);
         broker.publish(batch("b"), 1);
         broker.diskStalled = true;
-        assertThat(broker.fetch(from(0, 0), from(1, 0)).outcome()).isEqualTo("0a|0b");
+        assertThat(broker.fetch(queueAt(0, 0), queueAt(1, 0)).outcome()).isEqualTo("0a|0b");
 
         broker.leader.raft.setCacheEnabled(false);
-        var fetch = broker.fetch(from(0, 0), from(1, 0));
+        var fetch = broker.fetch(queueAt(0, 0), queueAt(1, 0));
         assertThat(fetch.outcome()).isEqualTo("waiting");
         broker.diskStalled = false;
         assertThat(fetch.outcome()).isEqualTo("0a|0b");
@@ -106,7 +108,7 @@ class RecordFetchTest {
         broker.saveAndTrim();
         broker.publish(batch("d"), 0);
 
-        assertThat(broker.fetch(from(0, 1), from(1, 0)).outcome()).isEqualTo("0a 1b 2c 3d|OFFSET_NOT_FOUND");
+        assertThat(broker.fetch(queueAt(0, 1), queueAt(1, 0)).outcome()).isEqualTo("0a 1b 2c 3d|OFFSET_NOT_FOUND");
     }
 
     @Test
@@ -114,7 +116,7 @@ class RecordFetchTest {
         broker.leader.raft.makeUnreadableUpTo(broker.publish(batch("a"), 0));
         broker.publish(batch("b"), 1);
 
-        assertThat(broker.fetch(from(0, 0), from(1, 0)).outcome()).isEqualTo("HA_NOT_AVAILABLE|0b");
+        assertThat(broker.fetch(queueAt(0, 0), queueAt(1, 0)).outcome()).isEqualTo("HA_NOT_AVAILABLE|0b");
     }
 
     @Test
@@ -123,17 +125,17 @@ class RecordFetchTest {
         broker.publish(batch("b"), 0);
         broker.leader.raft.setCacheEnabled(false);
         broker.diskStalled = true;
-        var fetch = broker.fetch(from(0, 0));
+        var fetch = broker.fetch(queueAt(0, 0));
         broker.trim(first);
         broker.diskStalled = false;
 
         assertThat(fetch.outcome()).isEmpty();
-        assertThat(broker.fetch(from(0, 0)).outcome()).isEqualTo("OFFSET_NOT_FOUND");
+        assertThat(broker.fetch(queueAt(0, 0)).outcome()).isEqualTo("OFFSET_NOT_FOUND");
     }
 
     @Test
     void fetchWaitsUntilAllQueuesTogetherHaveTheMinimumBytes() {
-        var fetch = broker.fetch(2000, 1 << 20, from(0, 0), from(1, 0), from(2, 0));
+        var fetch = broker.fetch(2000, 1 << 20, queueAt(0, 0), queueAt(1, 0), queueAt(2, 0));
         broker.publish(batch("a".repeat(1000)), 2);
         assertThat(fetch.outcome()).isEqualTo("waiting");
         broker.publish(batch("b".repeat(1000)), 0);
@@ -142,7 +144,7 @@ class RecordFetchTest {
 
     @Test
     void newMessagesDoNotExtendTheWait() {
-        var fetch = broker.fetch(2000, 1 << 20, from(0, 0));
+        var fetch = broker.fetch(2000, 1 << 20, queueAt(0, 0));
         broker.advance(RecordReadFixture.WAIT.minusMillis(1));
         broker.publish(batch("a"), 0);
         assertThat(fetch.outcome()).isEqualTo("waiting");
@@ -152,18 +154,18 @@ class RecordFetchTest {
 
     @Test
     void fetchDoesNotWaitWithoutAMinimumOrWithAnErrorOrOnceStopped() {
-        assertThat(broker.fetch(0, 1, from(0, 0)).outcome()).isEmpty();
-        assertThat(broker.fetch(from(0, 0), from(1, -1), from(100, 0), from(-1, 0))
+        assertThat(broker.fetch(0, 1, queueAt(0, 0)).outcome()).isEmpty();
+        assertThat(broker.fetch(queueAt(0, 0), queueAt(1, -1), queueAt(100, 0), queueAt(-1, 0))
                         .outcome())
                 .isEqualTo("|OFFSET_NOT_FOUND|NOT_FOUND|NOT_FOUND");
-        var fetch = broker.fetch(from(0, 0));
+        var fetch = broker.fetch(queueAt(0, 0));
         fetch.stopWaiting.run();
         assertThat(fetch.outcome()).isEmpty();
     }
 
     @Test
     void cancelledFetchDoesNoFurtherWork() {
-        var fetch = broker.fetch(from(0, 0));
+        var fetch = broker.fetch(queueAt(0, 0));
         fetch.cancel();
         broker.runTasks();
         int tasks = broker.taskCount;
@@ -178,13 +180,13 @@ class RecordFetchTest {
     void fetchWaitsForMemoryOnlyWhileItHasNothingToReturn() {
         broker.publish(batch("a"), 0, 1);
         broker.freeMemoryBytes = 0;
-        var fetch = broker.fetch(from(0, 0), from(1, 0));
+        var fetch = broker.fetch(queueAt(0, 0), queueAt(1, 0));
         assertThat(fetch.outcome()).isEqualTo("waiting");
         broker.freeMemoryBytes = BATCH_BYTES;
         broker.advance(Duration.ofNanos(RecordFetch.MEMORY_RETRY_NANOS));
         assertThat(fetch.outcome()).isEqualTo("0a|");
 
-        fetch = broker.fetch(from(0, 1), from(1, 0));
+        fetch = broker.fetch(queueAt(0, 1), queueAt(1, 0));
         broker.advance(RecordReadFixture.WAIT);
         assertThat(fetch.outcome()).isEqualTo("|");
     }
@@ -192,7 +194,7 @@ class RecordFetchTest {
     @Test
     void waitingFetchNeverContinuesInARecreatedTopic() {
         broker.publish(batch("a"), 0);
-        var fetch = broker.fetch(from(0, 1));
+        var fetch = broker.fetch(queueAt(0, 1));
         broker.leader.commit(new DeleteTopic(1, "orders"));
         broker.createTopic();
         broker.publish(batch("b", "c"), 0);
@@ -202,7 +204,7 @@ class RecordFetchTest {
 
     @Test
     void permissionIsCheckedAgainAfterTheWait() {
-        var fetch = broker.fetch(from(0, 0));
+        var fetch = broker.fetch(queueAt(0, 0));
         broker.authorized = false;
         broker.publish(batch("a"), 0);
 
@@ -211,7 +213,7 @@ class RecordFetchTest {
 
     @Test
     void waitingFetchEndsAsSoonAsTheNewLeaderIsKnown() {
-        var fetch = broker.fetch(from(0, 0));
+        var fetch = broker.fetch(queueAt(0, 0));
         broker.follow(Optional.empty());
         assertThat(fetch.outcome()).isEqualTo("waiting");
         broker.follow(Optional.of(new ReplicaId(2)));
@@ -220,7 +222,7 @@ class RecordFetchTest {
 
     @Test
     void fetchWaitsOnlyBrieflyForAnElection() {
-        var fetch = broker.fetch(from(0, 0));
+        var fetch = broker.fetch(queueAt(0, 0));
         broker.follow(Optional.empty());
         broker.advance(Duration.ofNanos(RecordFetch.ELECTION_WAIT_NANOS));
 
@@ -231,9 +233,9 @@ class RecordFetchTest {
     void isolatedOldLeaderServesRecordsButNeverReportsOutOfRange() {
         broker.publish(batch("a"), 0);
         broker.quorumRound = new CompletableFuture<>();
-        assertThat(broker.fetch(from(0, 0)).outcome()).isEqualTo("0a");
+        assertThat(broker.fetch(queueAt(0, 0)).outcome()).isEqualTo("0a");
 
-        var fetch = broker.fetch(from(0, 5)); // The client has read that far from the new leader.
+        var fetch = broker.fetch(queueAt(0, 5)); // The client has read that far from the new leader.
         broker.advance(RecordReadFixture.WAIT);
         fetch.stopWaiting.run();
         assertThat(fetch.outcome()).isEqualTo("waiting");
@@ -244,7 +246,7 @@ class RecordFetchTest {
     @Test
     void offsetIsCheckedAgainAfterTheQuorumRound() {
         broker.quorumRound = new CompletableFuture<>();
-        var fetch = broker.fetch(from(0, 1));
+        var fetch = broker.fetch(queueAt(0, 1));
         broker.publish(batch("a", "b"), 0);
         broker.quorumRound.complete(0L);
 

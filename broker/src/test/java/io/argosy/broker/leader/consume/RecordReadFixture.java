@@ -181,11 +181,11 @@ final class RecordReadFixture {
         }
     }
 
-    static QueueRead from(int queueId, long offset) {
-        return from(queueId, offset, 1 << 20);
+    static QueueRead queueAt(int queueId, long offset) {
+        return queueAt(queueId, offset, 1 << 20);
     }
 
-    static QueueRead from(int queueId, long offset, int bytesMax) {
+    static QueueRead queueAt(int queueId, long offset, int bytesMax) {
         return new QueueRead(new QueueName("orders", queueId), offset, bytesMax);
     }
 
