@@ -27,8 +27,6 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
@@ -83,9 +81,9 @@ final class KafkaFrameFuzzer {
     }
 
     /** For each API, sends a request with one very long array on many connections, and reads only after the check. */
-    void sendWideFrames(int connections, Runnable check) throws IOException {
+    void sendWideFrames(int connections, int arrayIndex, Runnable check) throws IOException {
         for (ApiVersion api : apis) {
-            AtomicInteger arraysBefore = new AtomicInteger(random.nextInt(2));
+            AtomicInteger arraysBefore = new AtomicInteger(arrayIndex);
             byte[] frame = frame(
                     api,
                     new RandomKafkaMessages(
@@ -134,11 +132,7 @@ final class KafkaFrameFuzzer {
     private byte[] frame(ApiVersion api, RandomKafkaMessages messages) {
         ApiMessageType type = ApiMessageType.fromApiKey(api.apiKey());
         int version = random.nextInt(Math.max(api.minVersion(), type.lowestSupportedVersion()), api.maxVersion() + 1);
-        ApiMessage request = messages.request(type, version);
-        if (request instanceof ProduceRequestData produce && random.nextInt(12) > 0) {
-            produce.setTransactionalId(null);
-        }
-        return KafkaTestClient.frame(request, version, random.nextInt(), NAME);
+        return messages.requestFrame(type, version);
     }
 
     private @Nullable Object plausible(String field, Type type) {
@@ -148,6 +142,7 @@ final class KafkaFrameFuzzer {
         return switch (field) {
             case "records" -> MemoryRecords.readableRecords(batch());
             case "metadata", "assignment" -> ByteBuffer.wrap(mutate(new byte[14], 0));
+            case "transactional_id" -> RandomKafkaMessages.Overrides.NULL;
             case "topic_id" -> topicId;
             case "member_id" -> "";
             case "group_id" -> NAME + random.nextInt(20);

@@ -7,8 +7,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.types.BoundField;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.protocol.types.Schema;
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class RandomKafkaMessages {
     /** Chooses some values instead of the generator. */
     public interface Overrides {
+        /** The value that sets a field to null. */
+        Object NULL = new Object();
+
         /** Returns null for a random value. For an array, it returns the length; a long array repeats one element. */
         @Nullable
         Object valueOf(String field, Type type);
@@ -37,7 +42,24 @@ public final class RandomKafkaMessages {
         this.overrides = overrides;
     }
 
-    public ApiMessage request(ApiMessageType api, int version) {
+    /** Encodes a request without Kafka's message classes, whose collections take quadratic time for equal elements. */
+    public byte[] requestFrame(ApiMessageType api, int version) {
+        var fields = new RequestHeaderData()
+                .setRequestApiKey(api.apiKey())
+                .setRequestApiVersion((short) version)
+                .setCorrelationId(random.nextInt())
+                .setClientId("random");
+        ByteBuffer header = MessageUtil.toByteBufferAccessor(fields, api.requestHeaderVersion((short) version))
+                .buffer();
+        Struct body = struct(api.requestSchemas()[version], true);
+        int size = header.remaining() + body.sizeOf();
+        ByteBuffer frame =
+                ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(header);
+        body.writeTo(frame);
+        return frame.array();
+    }
+
+    ApiMessage request(ApiMessageType api, int version) {
         return fill(api.newRequest(), struct(api.requestSchemas()[version], true), version);
     }
 
@@ -68,7 +90,7 @@ public final class RandomKafkaMessages {
             return taggedFields(tagged, request);
         }
         Object chosen = overrides.valueOf(name, type);
-        if (chosen == null && type.isNullable() && random.nextInt(4) == 0) {
+        if (chosen == null ? type.isNullable() && random.nextInt(4) == 0 : chosen.equals(Overrides.NULL)) {
             return null;
         }
         if (type.isArray()) {
