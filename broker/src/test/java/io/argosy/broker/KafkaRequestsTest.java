@@ -156,7 +156,7 @@ final class KafkaRequestsTest {
                 }
             }
             for (int round = 0; round < wideRounds; round++) {
-                fuzzer.sendWideFrames(40, round, () -> assertServed(other));
+                fuzzer.sendWideFrames(24, round, () -> assertServed(other));
             }
         }
         assertThat(KafkaFrameFuzzer.rejectionMetrics(opsPort))

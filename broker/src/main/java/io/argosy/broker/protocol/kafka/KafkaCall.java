@@ -8,7 +8,9 @@ import io.argosy.wire.access.AuthenticationResult;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,6 +55,7 @@ final class KafkaCall<R> {
     private volatile State state = State.RUNNING;
     private final List<Runnable> cancelActions = new ArrayList<>();
     private final List<Runnable> drainActions = new ArrayList<>();
+    private final Set<KafkaError> reportedErrors = EnumSet.noneOf(KafkaError.class);
     private boolean draining;
     private @Nullable ByteBuf responseFrame;
     private long responseBytes;
@@ -152,8 +155,13 @@ final class KafkaCall<R> {
         }
     }
 
-    /** Logs and counts an error that the response will have, and returns it. */
+    /** Logs and counts an error that the response will have, once for all partitions, and returns it. */
     KafkaError rejected(KafkaError error, String reason) {
+        synchronized (lock) {
+            if (!reportedErrors.add(error)) {
+                return error;
+            }
+        }
         protocol.reporter.rejected(api, error, context.clientId(), reason);
         return error;
     }

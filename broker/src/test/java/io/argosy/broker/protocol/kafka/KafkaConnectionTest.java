@@ -344,6 +344,24 @@ class KafkaConnectionTest {
         assertClosed("NOT_ADMITTED");
     }
 
+    @Test
+    void errorOfManyPartitionsCountsAsOneRejectedRequest() throws Exception {
+        client.send(produce(1), 11);
+        var call = produces.take();
+        call.rejected(KafkaError.INVALID_RECORD, "partition 0");
+        call.rejected(KafkaError.INVALID_RECORD, "partition 1");
+        assertThat(rejections).containsExactly("KafkaProduce INVALID_RECORD");
+    }
+
+    @Test
+    void writesOfTheGrpcServerDoNotReachTheClient() throws Exception {
+        client.send(produce(1), 11);
+        var call = produces.take();
+        call.owner.context().channel().writeAndFlush(Unpooled.copyInt(0)).get();
+        call.respond(PRODUCED);
+        client.receive();
+    }
+
     private void ping() {
         client.call(new ApiVersionsRequestData(), 0);
     }
