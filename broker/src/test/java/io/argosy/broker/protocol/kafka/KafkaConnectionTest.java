@@ -362,6 +362,20 @@ class KafkaConnectionTest {
         client.receive();
     }
 
+    /** If {@code shutdownNow} overtakes {@code shutdown}, the gRPC server only writes a command to each connection. */
+    @Test
+    void writeOfTheGrpcServerClosesTheConnectionOnceThePortIsClosed() throws Exception {
+        client.send(produce(1), 11);
+        var call = produces.take();
+        call.onDrain(call::endWithoutResponse);
+        var channel = call.owner.context().channel();
+        channel.parent().close().get();
+        channel.writeAndFlush("command").get();
+        settle(call);
+        assertThat(call.state()).isEqualTo(KafkaCall.State.ENDED);
+        assertThat(client.isClosedByBroker()).isTrue();
+    }
+
     private void ping() {
         client.call(new ApiVersionsRequestData(), 0);
     }

@@ -16,10 +16,16 @@ final class GrpcServerAdapter extends ChannelOutboundHandlerAdapter {
         this.handler = handler;
     }
 
-    /** Drops the command with which the gRPC server would end the connection after its handshake timeout. */
+    /**
+     * Drops the command with which the gRPC server forces a connection to end. While the port is open, the cause is only
+     * the handshake timeout. Otherwise it is a forced shutdown, which does not always call {@link #close}.
+     */
     @Override
     public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
         ReferenceCountUtil.release(message);
+        if (!channel.channel().parent().isOpen()) {
+            handler.closeGracefully();
+        }
         var unused = promise.setSuccess();
     }
 
