@@ -15,6 +15,7 @@ import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
@@ -165,7 +166,7 @@ final class KafkaClientPortTest {
     private static Socket connect(Broker broker, boolean tls) throws Exception {
         int port = broker.clientAddress().port();
         if (!tls) {
-            return new Socket("127.0.0.1", port);
+            return new Socket(InetAddress.getLoopbackAddress(), port);
         }
         SSLContext trusting = SSLContext.getInstance("TLS");
         trusting.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);

@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
@@ -73,7 +74,7 @@ final class KafkaFrameFuzzer {
             byte[] frame = frame(apis.get(random.nextInt(apis.size())), messages);
             frames.writeBytes(random.nextBoolean() ? mutate(frame, 1) : frame);
         }
-        try (Socket socket = new Socket("127.0.0.1", port)) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             if (trySend(socket, frames.toByteArray())) {
                 readToEnd(socket);
             }
@@ -94,7 +95,7 @@ final class KafkaFrameFuzzer {
             List<Socket> sockets = new ArrayList<>();
             try {
                 for (int i = 0; i < connections; i++) {
-                    sockets.add(new Socket("127.0.0.1", port));
+                    sockets.add(new Socket(InetAddress.getLoopbackAddress(), port));
                     trySend(sockets.get(i), frame);
                 }
                 check.run();
@@ -176,7 +177,7 @@ final class KafkaFrameFuzzer {
 
     /** Returns a batch whose checksum is right even if its content is damaged. */
     private ByteBuffer batch() {
-        RecordCodec codec = RecordCodec.values()[random.nextInt(RecordCodec.values().length)];
+        RecordCodec codec = List.of(RecordCodec.values()).get(random.nextInt(RecordCodec.values().length));
         byte[] bytes = ByteString.copyFrom(
                         TestRecordBatch.of("a", "b".repeat(20)).codec(codec).bytes())
                 .toByteArray();

@@ -30,6 +30,7 @@ import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.remoting.RemotingSocket;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -159,7 +160,8 @@ final class SharedAddressTest {
     @Order(1)
     void kafkaClientsAreDisconnectedBecauseTheyCannotReachTheLeader() throws IOException {
         byte[] apiVersionsRequest = HexFormat.of().parseHex("0000000a0012000000000001ffff");
-        try (Socket socket = new Socket("127.0.0.1", broker(1).clientAddress().port())) {
+        try (Socket socket = new Socket(
+                InetAddress.getLoopbackAddress(), broker(1).clientAddress().port())) {
             socket.getOutputStream().write(apiVersionsRequest);
             assertThat(socket.getInputStream().read()).isNegative();
         }

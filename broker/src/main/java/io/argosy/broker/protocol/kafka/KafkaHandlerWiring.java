@@ -20,7 +20,7 @@ public final class KafkaHandlerWiring {
         workers.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         lifecycle.onStop("Kafka workers", workers::shutdown);
         return new KafkaProtocol(
-                handlers(services, lifecycle),
+                handlers(services),
                 () -> KafkaAdmission.clusterRejection(services.features(), services.routes()),
                 client -> KafkaAdmission.clientRejection(services.authorizer(), client),
                 workers,
@@ -29,7 +29,7 @@ public final class KafkaHandlerWiring {
                 services.metrics());
     }
 
-    private static KafkaHandlerTable handlers(BrokerServices services, ComponentLifecycle lifecycle) {
+    private static KafkaHandlerTable handlers(BrokerServices services) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
         MetadataHandler metadata = new MetadataHandler(services.metadata());
         handlers.add(Metadata.API, metadata::describeTopics);

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
@@ -56,9 +57,10 @@ class KafkaCodecTest {
     void randomValuesPassThroughBothCodecsInEveryVersion(KafkaApi<?, Object> api) throws Exception {
         Random random = new Random(SEED);
         ApiMessageType type = ApiMessageType.fromApiKey((short) api.key);
+        List<KafkaError> errors = List.of(KafkaError.values());
         var requests = new RandomKafkaMessages(random, (field, kind) -> null);
         var responses = new RandomKafkaMessages(random, (field, kind) -> switch (field) {
-            case "error_code" -> KafkaError.values()[random.nextInt(KafkaError.values().length)].code();
+            case "error_code" -> errors.get(random.nextInt(errors.size())).code();
             case "records" ->
                 MemoryRecords.readableRecords(
                         UTF_8.encode(Long.toString(random.nextLong()).repeat(random.nextInt(9))));
@@ -204,7 +206,9 @@ class KafkaCodecTest {
     private static <Q> RequestDecoder.Decoded<Q> decodeHex(KafkaApi<Q, ?> api, int version, String rest) {
         return RequestDecoder.decode(
                 api,
-                HexFormat.of().parseHex("%04x%04x00000001ffff".formatted(api.key, version) + rest.replace(" ", "")));
+                HexFormat.of()
+                        .parseHex(String.format(Locale.ROOT, "%04x%04x00000001ffff", api.key, version)
+                                + rest.replace(" ", "")));
     }
 
     private static <R> String encode(KafkaApi<?, R> api, int version, int correlationId, R response) {
