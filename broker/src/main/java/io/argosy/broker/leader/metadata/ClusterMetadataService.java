@@ -42,10 +42,6 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     /** Keeps node IDs far below 2^31, because Kafka's Java client derives further IDs by subtracting them from that. */
     private static final int GROUP_HASH_MASK = (1 << 19) - 1;
 
-    private static final BrokerError UNCONFIRMED = new BrokerError(
-            ErrorCode.HA_NOT_AVAILABLE, "the leader has not confirmed whether the topic exists; try again");
-    private static final BrokerError NOT_FOUND = new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "there is no such topic");
-
     /**
      * @param ownGroup describes this broker group
      * @param groupUuid returns the UUID of {@code ownGroup} cheaply
@@ -148,7 +144,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     /** Returns a future of the error to report for each of the topics, if it is still missing afterwards. */
     private CompletableFuture<Map<String, BrokerError>> create(ReplicaId leader, Caller caller, List<String> names) {
         Map<String, BrokerError> errors = new HashMap<>();
-        names.forEach(name -> errors.put(name, UNCONFIRMED));
+        names.forEach(name -> errors.put(name, unconfirmed()));
         CompletableFuture<Map<String, BrokerError>> creation = dependencies
                 .leaders
                 .apply(leader)
@@ -172,7 +168,9 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
             TopicQuery query,
             Optional<Confirmation> confirmation,
             Map<String, BrokerError> creationErrors) {
-        BrokerError ifMissing = confirmation.isPresent() ? NOT_FOUND : UNCONFIRMED;
+        BrokerError ifMissing = confirmation.isPresent()
+                ? new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "there is no such topic")
+                : unconfirmed();
         Stream<Topic> described = query.all()
                 ? topics.all().stream()
                         .filter(topic -> rejection(caller, topic.name()).isEmpty())
@@ -184,6 +182,11 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                                         describeByName(caller, name, creationErrors.getOrDefault(name, ifMissing))),
                         query.uuids().stream().distinct().map(uuid -> describeByUuid(caller, uuid, ifMissing)));
         return new Description(cluster(confirmation), described.toList());
+    }
+
+    private static BrokerError unconfirmed() {
+        return new BrokerError(
+                ErrorCode.HA_NOT_AVAILABLE, "the leader has not confirmed whether the topic exists; try again");
     }
 
     private Topic describeByName(Caller caller, String name, BrokerError ifMissing) {

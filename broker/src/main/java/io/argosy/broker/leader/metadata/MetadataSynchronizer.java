@@ -6,9 +6,8 @@ import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.raft.ReplicaId;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -35,7 +34,8 @@ final class MetadataSynchronizer {
     private final MonotonicScheduler timers;
 
     /** The waiting requests, with their timeouts. */
-    private final Map<CompletableFuture<Optional<Confirmation>>, MonotonicScheduler.Handle> waiting = new HashMap<>();
+    private final IdentityHashMap<CompletableFuture<Optional<Confirmation>>, MonotonicScheduler.Handle> waiting =
+            new IdentityHashMap<>();
 
     /** The requests that arrived before the running round began; empty if none runs. */
     private List<CompletableFuture<Optional<Confirmation>>> inRound = List.of();
