@@ -21,8 +21,8 @@ final class ApacheKafka implements AutoCloseable {
     private static final String SETTINGS = """
             process.roles=broker,controller
             node.id=1
-            listeners=PLAINTEXT://127.0.0.1:%1$d,CONTROLLER://127.0.0.1:%2$d
-            controller.quorum.voters=1@127.0.0.1:%2$d
+            listeners=PLAINTEXT://127.0.0.1:%1$s,CONTROLLER://127.0.0.1:%2$s
+            controller.quorum.voters=1@127.0.0.1:%2$s
             controller.listener.names=CONTROLLER
             log.dirs=%3$s
             log.cleaner.dedupe.buffer.size=4194304

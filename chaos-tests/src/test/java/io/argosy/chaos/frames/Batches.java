@@ -17,6 +17,7 @@ final class Batches {
 
     // Positions in a batch.
     static final int LENGTH = 8;
+    static final int LEADER_EPOCH = 12;
     static final int MAGIC = 16;
     static final int CHECKSUM = 17;
     static final int ATTRIBUTES = 21;

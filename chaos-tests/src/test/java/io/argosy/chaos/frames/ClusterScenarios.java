@@ -10,7 +10,7 @@ import static io.argosy.chaos.frames.Requests.commit;
 import static io.argosy.chaos.frames.Requests.committed;
 import static io.argosy.chaos.frames.Requests.fetch;
 import static io.argosy.chaos.frames.Requests.findCoordinator;
-import static io.argosy.chaos.frames.Requests.from;
+import static io.argosy.chaos.frames.Requests.fromOffset;
 import static io.argosy.chaos.frames.Requests.initProducerId;
 import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.metadata;
@@ -91,7 +91,9 @@ final class ClusterScenarios {
         for (int size : List.of(-1, Integer.MAX_VALUE)) {
             s.observe(
                     "size " + size,
-                    negotiated(s).write(ByteBuffer.allocate(16).putInt(size)).receive());
+                    negotiated(s)
+                            .write(ByteBuffer.allocate(Integer.BYTES).putInt(size))
+                            .receive());
         }
         MetadataRequestData tagged = metadata();
         tagged.unknownTaggedFields().add(new RawTaggedField(77, new byte[3]));
@@ -123,6 +125,9 @@ final class ClusterScenarios {
                 topics(s.call(metadata(topic.name(), topic.name()))).size());
         s.observe("unknown topic", s.describe(s.unknownTopic().name()));
         s.observe("by ID", topics(s.call(byId(topic.id()))));
+        MetadataRequestData emptyName = byId(topic.id());
+        emptyName.topics().get(0).setName("");
+        s.observe("by ID with an empty name", topics(s.call(emptyName)));
         s.observe("unknown ID", topics(s.call(byId(new Uuid(7, 7)))));
         s.observe("by ID in version 11", topics(s.call(byId(topic.id()), 11)));
         s.observe(
@@ -187,14 +192,15 @@ final class ClusterScenarios {
         s.observe("in Metadata", epoch >= 0);
         s.observe(
                 "in a batch",
-                relative.apply(
-                        fetched(s.call(fetch(topic, from(0)))).firstBatch().partitionLeaderEpoch()));
+                relative.apply(fetched(s.call(fetch(topic, fromOffset(0))))
+                        .firstBatch()
+                        .partitionLeaderEpoch()));
         var listed = (ListOffsetsResponseData) s.call(listOffsets(topic, at(LATEST)));
         s.observe(
                 "in ListOffsets",
                 relative.apply(listed.topics().get(0).partitions().get(0).leaderEpoch()));
-        s.ask("Fetch, current", fetch(topic, from(0).setCurrentLeaderEpoch(epoch)));
-        s.ask("Fetch, newer", fetch(topic, from(0).setCurrentLeaderEpoch(epoch + 1)));
+        s.ask("Fetch, current", fetch(topic, fromOffset(0).setCurrentLeaderEpoch(epoch)));
+        s.ask("Fetch, newer", fetch(topic, fromOffset(0).setCurrentLeaderEpoch(epoch + 1)));
         s.ask("ListOffsets, current", listOffsets(topic, at(LATEST).setCurrentLeaderEpoch(epoch)));
         s.ask("ListOffsets, newer", listOffsets(topic, at(LATEST).setCurrentLeaderEpoch(epoch + 1)));
         // One node of Kafka stays in epoch 0. Only its ListOffsets treats -2 as an older epoch.
@@ -207,15 +213,15 @@ final class ClusterScenarios {
         s.given(commit(group, old, offset(3)));
         s.delete(old);
         s.ask("deleted, produce", produce(old, batch("d")));
-        s.ask("deleted, fetch by ID", fetch(old, from(0)));
-        s.observe("deleted, fetch by name", s.call(fetch(old, from(0)), 12));
+        s.ask("deleted, fetch by ID", fetch(old, fromOffset(0)));
+        s.observe("deleted, fetch by name", s.call(fetch(old, fromOffset(0)), 12));
         s.ask("deleted, commit", commit(group, old, offset(2)));
         s.awaitResponse(committed(group, old), "committedOffset=-1");
         Topic topic = s.createTopic(old.name());
         s.observe("same ID", topic.id().equals(old.id()));
         s.observe("metadata by old ID", topics(s.call(byId(old.id()))));
-        s.ask("fetch by old ID", fetch(old, from(0)));
-        s.observe("fetch at the old offset", s.call(fetch(topic, from(3)), 12));
+        s.ask("fetch by old ID", fetch(old, fromOffset(0)));
+        s.observe("fetch at the old offset", s.call(fetch(topic, fromOffset(3)), 12));
         s.ask("committed", committed(group, topic));
         s.ask("next sequence", produce(topic, sequenced(1, 0, 3, "d")));
         s.given(produce(topic, sequenced(1, 1, 0, "e")));

@@ -12,7 +12,7 @@ import static io.argosy.chaos.frames.Requests.NEVER_MILLIS;
 import static io.argosy.chaos.frames.Requests.UNKNOWN_PARTITION;
 import static io.argosy.chaos.frames.Requests.at;
 import static io.argosy.chaos.frames.Requests.fetch;
-import static io.argosy.chaos.frames.Requests.from;
+import static io.argosy.chaos.frames.Requests.fromOffset;
 import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.metadata;
 import static io.argosy.chaos.frames.Requests.produce;
@@ -35,32 +35,35 @@ final class FetchScenarios {
 
     static void versions(Scenario s) {
         Topic topic = s.topic(batch("a", "b"));
-        s.observeEachVersion(ApiKeys.FETCH, version -> s.call(fetch(topic, from(0)), version));
+        s.observeEachVersion(ApiKeys.FETCH, version -> s.call(fetch(topic, fromOffset(0)), version));
         s.observeEachVersion(ApiKeys.LIST_OFFSETS, version -> s.call(listOffsets(topic, at(LATEST)), version));
-        s.ask("read committed", fetch(topic, from(0)).setIsolationLevel(READ_COMMITTED));
+        s.ask("read committed", fetch(topic, fromOffset(0)).setIsolationLevel(READ_COMMITTED));
         s.ask("end for read committed", listOffsets(topic, at(LATEST)).setIsolationLevel(READ_COMMITTED));
         s.observe(
                 "Zstandard in version 9",
-                s.call(fetch(s.topic(compressed(CompressionType.ZSTD, records("a"))), from(0)), 9));
+                s.call(fetch(s.topic(compressed(CompressionType.ZSTD, records("a"))), fromOffset(0)), 9));
     }
 
     static void positions(Scenario s) {
         Topic topic = s.topic(batch("a", "b", "c"), compressed(CompressionType.LZ4, records("d", "e")));
         for (long offset : new long[] {-1, 1, 2, 3, 4, 5, 6, Long.MAX_VALUE}) {
-            s.ask("offset " + offset, fetch(topic, from(offset)));
+            s.ask("offset " + offset, fetch(topic, fromOffset(offset)));
         }
-        s.ask("empty partition", fetch(topic, from(0).setPartition(1)));
+        s.ask("empty partition", fetch(topic, fromOffset(0).setPartition(1)));
     }
 
     static void sources(Scenario s) {
         Topic topic = s.topic(batch("a"));
-        s.observe("unknown name", s.call(fetch(s.unknownTopic(), from(0)), 12));
-        s.observe("illegal name", s.call(fetch(new Topic("a b", Uuid.ZERO_UUID), from(0)), 12));
-        s.ask("unknown ID", fetch(new Topic("", new Uuid(7, 7)), from(0)));
-        s.ask("negative partition", fetch(topic, from(0).setPartition(-1)));
+        s.observe("unknown name", s.call(fetch(s.unknownTopic(), fromOffset(0)), 12));
+        s.observe("illegal name", s.call(fetch(new Topic("a b", Uuid.ZERO_UUID), fromOffset(0)), 12));
+        s.ask("unknown ID", fetch(new Topic("", new Uuid(7, 7)), fromOffset(0)));
+        s.ask("negative partition", fetch(topic, fromOffset(0).setPartition(-1)));
         s.ask("no topics", new FetchRequestData());
-        var response = (FetchResponseData)
-                s.call(fetch(topic, from(0).setPartition(1), from(0), from(0).setPartition(UNKNOWN_PARTITION)));
+        var response = (FetchResponseData) s.call(fetch(
+                topic,
+                fromOffset(0).setPartition(1),
+                fromOffset(0),
+                fromOffset(0).setPartition(UNKNOWN_PARTITION)));
         s.observe("one unknown partition", response);
         s.observe(
                 "order",
@@ -68,8 +71,10 @@ final class FetchScenarios {
                         .map(each -> each.partitionIndex())
                         .toList()
                         .toString());
-        s.ask("rack", fetch(topic, from(0)).setRackId("east"));
-        s.observe("as a replica", s.call(fetch(topic, from(0)).setReplicaId(7), 11));
+        s.ask("repeated partition", fetch(topic, fromOffset(1), fromOffset(0)));
+        s.observe("as a debugging tool", s.call(fetch(topic, fromOffset(0)).setReplicaId(-2), 11));
+        s.ask("rack", fetch(topic, fromOffset(0)).setRackId("east"));
+        s.observe("as a replica", s.call(fetch(topic, fromOffset(0)).setReplicaId(7), 11));
     }
 
     static void byteLimits(Scenario s) {
@@ -81,29 +86,30 @@ final class FetchScenarios {
                     limit + " per partition",
                     fetch(
                             topic,
-                            from(0).setPartitionMaxBytes(limit),
-                            from(0).setPartition(1).setPartitionMaxBytes(limit)));
+                            fromOffset(0).setPartitionMaxBytes(limit),
+                            fromOffset(0).setPartition(1).setPartitionMaxBytes(limit)));
             s.ask(
                     limit + " in total",
-                    fetch(topic, from(0).setPartition(1), from(0)).setMaxBytes(limit));
+                    fetch(topic, fromOffset(0).setPartition(1), fromOffset(0)).setMaxBytes(limit));
         }
         s.ask(
                 "first partition at its end",
-                fetch(topic, from(3), from(0).setPartition(1)).setMaxBytes(1));
+                fetch(topic, fromOffset(3), fromOffset(0).setPartition(1)).setMaxBytes(1));
     }
 
     static void waiting(Scenario s) {
         Topic topic = s.topic();
-        s.ask("timeout", fetch(topic, from(0)).setMaxWaitMs(100));
-        s.ask("no minimum", fetch(topic, from(0)).setMinBytes(0).setMaxWaitMs(NEVER_MILLIS));
+        s.ask("timeout", fetch(topic, fromOffset(0)).setMaxWaitMs(100));
+        s.ask("negative timeout", fetch(topic, fromOffset(0)).setMaxWaitMs(-1));
+        s.ask("no minimum", fetch(topic, fromOffset(0)).setMinBytes(0).setMaxWaitMs(NEVER_MILLIS));
         s.ask(
                 "one partition out of range",
-                fetch(topic, from(0), from(5).setPartition(1)).setMaxWaitMs(NEVER_MILLIS));
+                fetch(topic, fromOffset(0), fromOffset(5).setPartition(1)).setMaxWaitMs(NEVER_MILLIS));
         FrameConnection any = s.connect()
-                .send(fetch(topic, from(0)).setMaxWaitMs(NEVER_MILLIS))
+                .send(fetch(topic, fromOffset(0)).setMaxWaitMs(NEVER_MILLIS))
                 .send(metadata());
         FrameConnection two = s.connect()
-                .send(fetch(topic, from(0))
+                .send(fetch(topic, fromOffset(0))
                         .setMaxWaitMs(NEVER_MILLIS)
                         .setMinBytes(2 * batch("a").sizeInBytes()));
         s.given(produce(topic, batch("a")));
@@ -111,17 +117,21 @@ final class FetchScenarios {
         s.observe("request behind it", any.receive());
         s.given(produce(topic, batch("b")));
         s.observe("minimum reached", two.receive());
-        s.ask("minimum not reached", fetch(topic, from(0)).setMinBytes(10_000).setMaxWaitMs(100));
+        s.ask(
+                "minimum not reached",
+                fetch(topic, fromOffset(0)).setMinBytes(10_000).setMaxWaitMs(100));
     }
 
     static void sessions(Scenario s) {
         Topic topic = s.topic(batch("a"));
-        var opened = (FetchResponseData) s.call(fetch(topic, from(0)).setSessionEpoch(0));
+        var opened = (FetchResponseData) s.call(fetch(topic, fromOffset(0)).setSessionEpoch(0));
         s.observe("opened", opened.sessionId() != 0);
         s.observe("records", fetched(opened));
-        s.ask("continue an unknown one", fetch(topic, from(0)).setSessionId(77).setSessionEpoch(1));
-        s.ask("continue without an ID", fetch(topic, from(0)).setSessionEpoch(1));
-        s.ask("close an unknown one", fetch(topic, from(0)).setSessionId(77));
+        s.ask(
+                "continue an unknown one",
+                fetch(topic, fromOffset(0)).setSessionId(77).setSessionEpoch(1));
+        s.ask("continue without an ID", fetch(topic, fromOffset(0)).setSessionEpoch(1));
+        s.ask("close an unknown one", fetch(topic, fromOffset(0)).setSessionId(77));
     }
 
     static void searchByTime(Scenario s) {

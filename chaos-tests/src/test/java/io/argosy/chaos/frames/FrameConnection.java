@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.requests.ResponseHeader;
+import org.apache.kafka.common.utils.Utils;
 
 /** A connection on which several requests can be in flight. Checks the order and the length of the responses. */
 final class FrameConnection implements AutoCloseable {
@@ -70,7 +71,7 @@ final class FrameConnection implements AutoCloseable {
 
     FrameConnection write(ByteBuffer frame) {
         try {
-            socket.getOutputStream().write(frame.array());
+            socket.getOutputStream().write(Utils.toArray(frame.rewind()));
             return this;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

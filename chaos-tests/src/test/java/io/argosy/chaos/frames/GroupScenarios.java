@@ -54,6 +54,11 @@ final class GroupScenarios {
         attempt.accept("no protocol type", join -> join.setProtocolType(""));
         attempt.accept("no protocols", join -> join.protocols().clear());
         attempt.accept("member of an unknown group", join -> join.setMemberId("nobody"));
+        s.observe(
+                "metadata of 5 MiB",
+                new Member(s, topic)
+                        .with(join -> join.protocols().find("range").setMetadata(new byte[5 << 20]))
+                        .joinOnce(3));
         Member a = first(s).stable();
         s.observe(
                 "unknown member",

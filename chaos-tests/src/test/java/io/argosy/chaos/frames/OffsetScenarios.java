@@ -45,6 +45,8 @@ final class OffsetScenarios {
         roundTrip.accept("leader epoch", offset(2).setCommittedLeaderEpoch(7));
         roundTrip.accept("beyond the end", offset(100));
         roundTrip.accept("negative", offset(-1));
+        s.given(commit(group, topic, offset(3), offset(2)));
+        s.ask("repeated partition, read", committed(group, topic));
     }
 
     static void unknownNames(Scenario s) {

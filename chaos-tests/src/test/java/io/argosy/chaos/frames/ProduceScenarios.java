@@ -5,6 +5,7 @@ import static io.argosy.chaos.frames.Batches.BASE_SEQUENCE;
 import static io.argosy.chaos.frames.Batches.CHECKSUM;
 import static io.argosy.chaos.frames.Batches.FIRST_RECORD;
 import static io.argosy.chaos.frames.Batches.LAST_OFFSET_DELTA;
+import static io.argosy.chaos.frames.Batches.LEADER_EPOCH;
 import static io.argosy.chaos.frames.Batches.LENGTH;
 import static io.argosy.chaos.frames.Batches.MAGIC;
 import static io.argosy.chaos.frames.Batches.MAX_TIMESTAMP;
@@ -23,7 +24,7 @@ import static io.argosy.chaos.frames.Requests.UNKNOWN_PARTITION;
 import static io.argosy.chaos.frames.Requests.apiVersions;
 import static io.argosy.chaos.frames.Requests.at;
 import static io.argosy.chaos.frames.Requests.fetch;
-import static io.argosy.chaos.frames.Requests.from;
+import static io.argosy.chaos.frames.Requests.fromOffset;
 import static io.argosy.chaos.frames.Requests.initProducerId;
 import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.produce;
@@ -47,6 +48,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Produce and InitProducerId. */
@@ -140,7 +142,7 @@ final class ProduceScenarios {
                     new SimpleRecord(TIME - 1, new byte[0], new byte[0]),
                     new SimpleRecord(TIME + 1, binary),
                     new SimpleRecord(TIME, new byte[200_000]));
-            MemoryRecords stored = fetched(s.call(fetch(s.topic(sent), from(0))));
+            MemoryRecords stored = fetched(s.call(fetch(s.topic(sent), fromOffset(0))));
             s.observe(codec.toString(), stored);
             s.observe(
                     codec + ", same bytes",
@@ -189,6 +191,17 @@ final class ProduceScenarios {
         s.ask("transactional ID", produce(s.topic(), batch("a")).setTransactionalId("t"));
     }
 
+    /** Values that clients leave in fields that they do not use. */
+    static void unusedFields(Scenario s) {
+        MemoryRecords zeros = sequenced(RecordBatch.NO_PRODUCER_ID, 0, 0, "a");
+        s.ask("sequence without a producer, twice", produce(s.topic(zeros), zeros));
+        offer(s, "producer 0", sequenced(0, 0, 0, "a"));
+        offer(s, "leader epoch 7", edited(bytes -> bytes.putInt(LEADER_EPOCH, 7)));
+        s.ask("timeout 0", produce(s.topic(), batch("a")).setAcks((short) 1).setTimeoutMs(0));
+        s.ask("empty transactional ID", produce(s.topic(), batch("a")).setTransactionalId(""));
+        s.ask("transaction timeout -1", initProducerId().setTransactionTimeoutMs(-1));
+    }
+
     static void timestamps(Scenario s) {
         offer(s, "none", timed(CompressionType.NONE, -1));
         offer(
@@ -203,7 +216,7 @@ final class ProduceScenarios {
             Topic topic = s.topic(edited(bytes -> bytes.putLong(MAX_TIMESTAMP, declared)));
             s.observe(
                     "highest declared as " + declared,
-                    fetched(s.call(fetch(topic, from(0)))).firstBatch().maxTimestamp());
+                    fetched(s.call(fetch(topic, fromOffset(0)))).firstBatch().maxTimestamp());
             s.ask("search with " + declared, listOffsets(topic, at(TIME)));
         }
     }
@@ -291,6 +304,6 @@ final class ProduceScenarios {
     }
 
     private static void observeStored(Scenario s, Topic topic) {
-        s.observe("stored", fetched(s.call(fetch(topic, from(0)))));
+        s.observe("stored", fetched(s.call(fetch(topic, fromOffset(0)))));
     }
 }

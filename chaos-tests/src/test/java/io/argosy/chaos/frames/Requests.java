@@ -99,7 +99,7 @@ final class Requests {
                         .setPartitions(List.of(partitions))));
     }
 
-    static FetchPartition from(long offset) {
+    static FetchPartition fromOffset(long offset) {
         return new FetchPartition().setFetchOffset(offset).setPartitionMaxBytes(1 << 20);
     }
 
