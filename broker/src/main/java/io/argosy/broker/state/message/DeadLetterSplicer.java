@@ -1,8 +1,8 @@
 package io.argosy.broker.state.message;
 
 import static io.argosy.broker.state.message.ProtobufFieldCursor.fields;
+import static io.argosy.broker.state.message.ProtobufFieldCursor.lastValueOf;
 import static io.argosy.broker.state.message.ProtobufFieldCursor.value;
-import static io.argosy.broker.state.message.ProtobufFieldCursor.valueOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.wire.batch.BytesHash;
@@ -60,10 +60,10 @@ public final class DeadLetterSplicer {
     }
 
     public Copy copy(ByteBuffer message, long offset) {
-        ByteBuffer system = valueOf(message, SYSTEM_PROPERTIES_FIELD);
-        ByteBuffer id = valueOf(system, SystemPropertyReader.MESSAGE_ID_FIELD);
+        ByteBuffer system = lastValueOf(message, SYSTEM_PROPERTIES_FIELD);
+        ByteBuffer id = lastValueOf(system, SystemPropertyReader.MESSAGE_ID_FIELD);
 
-        writeFieldsExcept(valueOf(message, TOPIC_FIELD), RESOURCE_NAME_FIELD);
+        writeFieldsExcept(lastValueOf(message, TOPIC_FIELD), RESOURCE_NAME_FIELD);
         writeField(RESOURCE_NAME_FIELD, deadLetterTopic);
         insertHeader(TOPIC_FIELD, 0);
 
@@ -88,12 +88,12 @@ public final class DeadLetterSplicer {
                 write(message, start, field.valueEnd);
             }
         }
-        ByteBuffer tag = valueOf(system, TAG_FIELD);
+        ByteBuffer tag = lastValueOf(system, TAG_FIELD);
         return new Copy(takeOutput(), BytesHash.ofTag(tag, 0, tag.limit()));
     }
 
     private boolean isRemoved(ByteBuffer property) {
-        ByteBuffer key = valueOf(property, KEY_FIELD);
+        ByteBuffer key = lastValueOf(property, KEY_FIELD);
         return key.limit() >= Integer.BYTES
                 && key.getInt(0) == DLQ_PREFIX
                 && removedProperties.contains(UTF_8.decode(key).toString());

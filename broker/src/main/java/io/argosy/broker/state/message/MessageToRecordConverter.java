@@ -1,8 +1,8 @@
 package io.argosy.broker.state.message;
 
 import static io.argosy.broker.state.message.ProtobufFieldCursor.fields;
+import static io.argosy.broker.state.message.ProtobufFieldCursor.lastValueOf;
 import static io.argosy.broker.state.message.ProtobufFieldCursor.value;
-import static io.argosy.broker.state.message.ProtobufFieldCursor.valueOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -54,7 +54,11 @@ public final class MessageToRecordConverter {
         for (int i = 0; fits && i < first + count; i++) {
             if (i >= first) {
                 ByteBuffer message = bytes.slice(position, batch.messageLength(i));
-                fits = add(records, message, valueOf(message, SYSTEM_PROPERTIES_FIELD), valueOf(message, BODY_FIELD));
+                fits = add(
+                        records,
+                        message,
+                        lastValueOf(message, SYSTEM_PROPERTIES_FIELD),
+                        lastValueOf(message, BODY_FIELD));
             }
             position += batch.messageLength(i);
         }
@@ -86,7 +90,7 @@ public final class MessageToRecordConverter {
     /** @param message a whole message, or only its user properties */
     private static boolean add(RecordBatchBuilder records, ByteBuffer message, ByteBuffer system, ByteBuffer body) {
         // A producer can put any bytes into the private field. They are ignored unless they are well-formed.
-        ByteBuffer encodedOriginal = valueOf(message, RecordAttributes.ORIGINAL_FIELD);
+        ByteBuffer encodedOriginal = lastValueOf(message, RecordAttributes.ORIGINAL_FIELD);
         RecordCursor original = encodedOriginal.hasRemaining()
                 ? RecordBatchBuilder.decodeKeyAndHeaders(encodedOriginal).orElse(null)
                 : null;
@@ -98,8 +102,8 @@ public final class MessageToRecordConverter {
         boolean nullValue = false;
         for (ProtobufFieldCursor field = fields(message); field.next(); ) {
             if (field.fieldNumber == USER_PROPERTY_FIELD) {
-                ByteBuffer name = valueOf(value(message, field), NAME_FIELD);
-                ByteBuffer value = valueOf(value(message, field), VALUE_FIELD);
+                ByteBuffer name = lastValueOf(value(message, field), NAME_FIELD);
+                ByteBuffer value = lastValueOf(value(message, field), VALUE_FIELD);
                 if (!body.hasRemaining() && name.equals(NULL_PROPERTY)) {
                     nullValue = true;
                 } else if (!contains(convertedHeaders, name, value)) {
@@ -107,7 +111,7 @@ public final class MessageToRecordConverter {
                 }
             }
         }
-        ByteBuffer tag = valueOf(system, TAG_FIELD);
+        ByteBuffer tag = lastValueOf(system, TAG_FIELD);
         if (tag.hasRemaining()) {
             records.addHeader(TAG_HEADER, tag);
         }
@@ -121,7 +125,7 @@ public final class MessageToRecordConverter {
     }
 
     private static @Nullable ByteBuffer keyOf(ByteBuffer system) {
-        ByteBuffer messageGroup = valueOf(system, MESSAGE_GROUP_FIELD);
+        ByteBuffer messageGroup = lastValueOf(system, MESSAGE_GROUP_FIELD);
         if (messageGroup.hasRemaining()) {
             return messageGroup;
         }
@@ -135,7 +139,7 @@ public final class MessageToRecordConverter {
 
     /** Returns the stored body if it is uncompressed, corrupt or too large. */
     private static ByteBuffer decompress(ByteBuffer system, ByteBuffer body) {
-        ByteBuffer encoding = valueOf(system, BODY_ENCODING_FIELD);
+        ByteBuffer encoding = lastValueOf(system, BODY_ENCODING_FIELD);
         if (!encoding.hasRemaining() || encoding.get(0) != ENCODING_GZIP) {
             return body;
         }

@@ -38,7 +38,7 @@ final class ProtobufFieldCursor {
     }
 
     /** Returns the value of the last field with this number; no bytes if there is none. */
-    static ByteBuffer valueOf(ByteBuffer in, int number) {
+    static ByteBuffer lastValueOf(ByteBuffer in, int number) {
         ByteBuffer last = EMPTY;
         for (ProtobufFieldCursor field = fields(in); field.next(); ) {
             last = field.fieldNumber == number ? value(in, field) : last;
