@@ -73,6 +73,10 @@ final class GoldenBackup {
             long beforeReset = leader.node().status().appliedIndex();
             await().until(() -> admin.changeBackup(reset).getStatus(), status -> status.getCode() == ADMIN_CODE_OK);
             await().until(() -> leader.backupState().progress().checkpointIndex() > beforeReset);
+            GoldenWriter.commit(
+                    leader,
+                    GoldenLevel19Features.idempotentBatch(GoldenWriter.now(), GoldenLevel19Features.NEXT_SEQUENCE)
+                            .encode());
 
             RocketMqGrpcOrders orders =
                     new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET);

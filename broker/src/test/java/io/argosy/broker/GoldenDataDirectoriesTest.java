@@ -10,9 +10,13 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.ExpiredCounts;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ReceivedMessage;
@@ -60,7 +64,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_16("level-16/fsync", FlushMode.FSYNC),
         LEVEL_16_WITH_BACKUP("level-16/with-backup", FlushMode.FSYNC, "2026-12-28T05:00:00Z"),
         LEVEL_17("level-17/fsync", FlushMode.FSYNC, "2026-12-28T09:00:00Z"),
-        LEVEL_18("level-18/fsync", FlushMode.FSYNC, "2026-12-29T06:00:00Z");
+        LEVEL_18("level-18/fsync", FlushMode.FSYNC, "2026-12-29T06:00:00Z"),
+        LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -307,6 +312,68 @@ final class GoldenDataDirectoriesTest {
             assertThat(state.consumerGroups().expiredCounts("keepers")).containsValue(new ExpiredCounts(1, 0));
             assertThat(state.consumerGroups().expiredCounts("discarders")).containsValue(new ExpiredCounts(0, 1));
         }
+    }
+
+    @Test
+    void featureLevel19DataKeepsKafkaBatchesProducersAndGenerations() throws Exception {
+        unzipGoldenVersion(GoldenVersion.LEVEL_19);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE);
+        }
+    }
+
+    @Test
+    @LongRun
+    void featureLevel19BackupRestoresKafkaStateFromItsCheckpointAndItsLog() throws Exception {
+        GoldenVersion written = GoldenVersion.LEVEL_19;
+        unzipGoldenVersion(written);
+
+        Path restored = new GoldenBackup(directory).restore(written.reopenedAt);
+
+        try (StoppedReplica replica =
+                StoppedReplica.open(LocalCluster.dataDir(restored, 1), GoldenWriter.storage(written.flush))) {
+            assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-restored"));
+            assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE + 1);
+        }
+    }
+
+    private static void assertHasKafkaState(StoppedReplica replica, int nextSequence) throws IOException {
+        int topicId = GoldenLevel19Features.TOPIC_ID;
+        String group = GoldenLevel19Features.GROUP;
+        RecordBatch sent = GoldenLevel19Features.inexactRecord().build();
+        ReplicatedState state = replica.replicated();
+
+        assertThat(replica.dumpState())
+                .filteredOn(line -> line.matches("message shop.clicks/1/(\\d) .*: click \\1"))
+                .hasSize(nextSequence);
+        assertThat(state.topics().topic(topicId).orElseThrow().pinned()).isTrue();
+        assertThat(state.consumerGroups().generation(group)).isEqualTo(GoldenLevel19Features.GENERATION);
+        assertThat(state.consumerGroups().committedOffset(new GroupQueueKey(group, topicId, 0)))
+                .contains(GoldenLevel19Features.OFFSET);
+        assertThat(state.queues().rangeAt(topicId, 0, 1).orElseThrow().maxRecordTimeMillis())
+                .isEqualTo(1000);
+        assertThat(state.queues().rangeAt(topicId, 0, 1).orElseThrow().highestRecordTimeSoFarMillis())
+                .isEqualTo(5000);
+        var saved = state.savedMessages().read(topicId, 0, 0, 1, 1).get(0).payload();
+        assertThat(MessageEntry.of(saved).recordBatch().orElseThrow().bytes()).isEqualTo(sent.bytes());
+
+        int dlqId = state.topics().topic("%DLQ%counters").orElseThrow().topicId();
+        var range = state.queues().rangeAt(dlqId, 0, 0).orElseThrow();
+        var entry = replica.entries().stream()
+                .filter(each -> each.index() == range.logIndex())
+                .findFirst()
+                .orElseThrow();
+        RecordCursor deadLetter = RecordBatch.of(
+                        MessageEntry.of(entry, 0).toRecordBatch(range, 0).batch())
+                .cursor();
+        RecordCursor original = sent.cursor();
+        assertThat(deadLetter.next() && original.next()).isTrue();
+        assertThat(deadLetter.key()).isEqualTo(original.key());
+
+        // Only the producer's row lets the replica drop the retry, and accept the batch after it.
+        replica.apply(GoldenLevel19Features.idempotentBatch(1, nextSequence - 1));
+        replica.apply(GoldenLevel19Features.idempotentBatch(1, nextSequence));
+        assertThat(state.queues().maxOffset(topicId, 1)).isEqualTo(nextSequence + 1);
     }
 
     @Test

@@ -154,6 +154,7 @@ final class GoldenWriter {
             new GoldenLevel14Features(writer, cluster).writeSampleData();
             new GoldenLevel17Features(writer, cluster).writeSampleData();
             new GoldenLevel18Features(writer, cluster).writeSampleData();
+            new GoldenLevel19Features(writer, cluster).writeSampleData();
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
@@ -188,6 +189,7 @@ final class GoldenWriter {
                 features ? Optional.of(new GoldenLevel16Features(this, cluster).writeSampleData()) : Optional.empty();
         if (features) {
             new GoldenLevel17Features(this, cluster).leaveMessagesUnread();
+            new GoldenLevel19Features(this, cluster).saveBatch();
         }
         sendCompactBatches("early", 10, Compression.LZ4);
         commit(new DeleteTopic(now(), "gone"));
@@ -347,12 +349,17 @@ final class GoldenWriter {
     }
 
     void commit(Command command) throws Exception {
+        commit(cluster.broker(cluster.awaitLeader()), command.encode());
+    }
+
+    /** Returns the index of the log entry. */
+    static long commit(Broker leader, ByteBuffer payload) throws Exception {
         CompletableFuture<ProposeResult> done = new CompletableFuture<>();
-        ByteBuffer payload = command.encode();
-        cluster.broker(cluster.awaitLeader()).node().propose(payload, LogEntry.crcOf(payload), done::complete);
-        if (!(done.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS) instanceof ProposeResult.Committed)) {
-            throw new IllegalStateException(command + ": " + done.get());
+        leader.node().propose(payload, LogEntry.crcOf(payload), done::complete);
+        if (done.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS) instanceof ProposeResult.Committed committed) {
+            return committed.index();
         }
+        throw new IllegalStateException(Command.kindOf(payload) + ": " + done.get());
     }
 
     private static void awaitConvergence(LocalCluster cluster, int... ids) {
