@@ -324,7 +324,7 @@ public final class ClassicProgram {
         }
     }
 
-    /** Bodies that begin with "fail" fail once, those with "poison" always. */
+    /** Bodies that begin with "fail" fail once, those with "poison" always, as does the key "poison". */
     private void consume(String group, String topic, String tags, boolean orderly) throws Exception {
         DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(
                 group, hook(), new org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely());
@@ -353,6 +353,7 @@ public final class ClassicProgram {
                     answer(message);
                     String body = new String(message.getBody());
                     failed |= body.startsWith("poison") || (body.startsWith("fail") && message.getReconsumeTimes() == 0);
+                    failed |= "poison".equals(message.getKeys());
                 }
                 return failed ? ConsumeConcurrentlyStatus.RECONSUME_LATER : ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
             });

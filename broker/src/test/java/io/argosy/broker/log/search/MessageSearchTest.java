@@ -23,6 +23,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.StorePendingBatch;
@@ -34,9 +35,12 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.records.RecordCodec;
+import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
@@ -259,6 +263,39 @@ class MessageSearchTest {
         AtomicLong nanos = new AtomicLong();
         nanoClock = () -> nanos.addAndGet(Duration.ofMinutes(1).toNanos());
         assertThat(searchAllPages("orders", "k", false, limit)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void kafkaRecordsAreFoundByKeyAndIdInTheIndexedLogAndAfterATrim(boolean trimmed) {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        send("orders", 0, "other");
+        TestRecordBatch batch =
+                TestRecordBatch.of("no key").add(1, new byte[] {'k'}, null).codec(RecordCodec.GZIP);
+        List<PublishRecords> parts = IntStream.range(0, 2)
+                .mapToObj(
+                        i -> new PublishRecords(leader.nowMillis.get(), topicId("orders"), i, 0, -1 - i, batch.build()))
+                .toList();
+        ByteBuffer payload = PublishRecords.encodeAll(parts);
+        leader.raft.propose(payload, LogEntry.crcOf(payload), result -> {});
+        assertThat(send("orders", id(1), "other", SystemProperties.newBuilder(), 20_000))
+                .isEqualTo(Code.OK);
+        awaitIndex();
+        if (trimmed) {
+            TrimFixture.saveMessagesAndTrimWholeLog(leader);
+        }
+
+        List<String> ids = parts.stream()
+                .map(part -> RecordBatchExpander.messageId(part, 1))
+                .toList();
+        assertThat(searchAllPages("orders", "k", false, 1)).isEqualTo(ids);
+        assertThat(searchAllPages("orders", "k", true, 1)).isEqualTo(reversed(ids));
+        assertThat(searchAllPages("orders", "", true, 1)).hasSize(6).containsAll(ids);
+        assertThat(search().find(queryById(ids.get(1))).messages())
+                .map(MessageSearchTest::idOf)
+                .containsExactly(ids.get(1));
+        assertThat(search().find(queryById(ids.get(1).substring(0, 33) + "2")).messages())
+                .isEmpty();
     }
 
     /** Whatever comes in, in whichever pages it is asked for: each message once, in order. */

@@ -15,6 +15,9 @@ import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
 import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.RecordBatchBuilder;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
@@ -25,9 +28,12 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
 import io.argosy.client.TransactionDecision;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +43,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +137,41 @@ class SalvageTest {
             site.promote("--copy", "--accept-loss", "damaged-messages");
 
             assertThat(StoredMessages.read(client, "orders")).isEqualTo(orders);
+        }
+    }
+
+    @Test
+    @LongRun
+    void salvageKeepsTheKafkaBatchesAroundALostOne() throws Exception {
+        try (Site site = Site.withOneReplica(root, "site");
+                ArgosyClient client = site.createGroupsWithBackup().client()) {
+            site.runOk("topic create orders --queues 1");
+            for (String value : List.of("first", LOST_BODY, "last")) {
+                RecordBatchBuilder records = new RecordBatchBuilder(0, 1000);
+                records.add(null, StandardCharsets.UTF_8.encode(value));
+                records.add(null, null);
+                ByteBuffer command =
+                        new PublishRecords(1, 1, 0, 0, value.hashCode(), RecordBatch.of(records.build(1))).encode();
+                CompletableFuture<ProposeResult> result = new CompletableFuture<>();
+                site.broker(site.leader()).node().propose(command, LogEntry.crcOf(command), result::complete);
+                assertThat(result.get()).isInstanceOf(ProposeResult.Committed.class);
+                site.awaitArchived();
+            }
+            awaitCheckpoint(site);
+            site.wipeAll();
+            corruptBackup(site);
+
+            site.enableSalvage().restoreAll(Optional.empty()).awaitRestores("following");
+            site.promote("--copy", "--accept-loss", "damaged-messages");
+
+            try (PullConsumer consumer = client.pullConsumer("reader").build()) {
+                consumer.assign(client.queues("orders").get(0), 0);
+                List<ReceivedMessage> read = new ArrayList<>();
+                await().until(() -> read.addAll(consumer.poll(Duration.ofSeconds(1))) && read.size() >= 4);
+                assertThat(read)
+                        .map(message -> message.queueOffset() + ":" + StoredMessages.body(message))
+                        .containsExactly("0:first", "1:", "4:last", "5:");
+            }
         }
     }
 
