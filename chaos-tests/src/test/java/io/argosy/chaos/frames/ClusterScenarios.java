@@ -24,6 +24,7 @@ import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -65,6 +66,14 @@ final class ClusterScenarios {
                 ApiKeys.CREATE_ACLS)) {
             s.observe("offers " + api.name(), advertised.find(api.id) != null);
         }
+    }
+
+    static void newConsumerProtocol(Scenario s) {
+        var heartbeat = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId(s.group())
+                .setMemberId("unknown")
+                .setMemberEpoch(1);
+        s.observeEachVersion(ApiKeys.CONSUMER_GROUP_HEARTBEAT, version -> s.call(heartbeat, version));
     }
 
     private static String ownVersions(Object response) {

@@ -41,7 +41,7 @@ final class Requests {
     /** The highest version that the scenarios use. */
     static int highestVersion(ApiKeys api) {
         return switch (api) {
-            case DESCRIBE_CLUSTER -> 1;
+            case DESCRIBE_CLUSTER, CONSUMER_GROUP_HEARTBEAT -> 1;
             case API_VERSIONS, INIT_PRODUCER_ID, FIND_COORDINATOR, HEARTBEAT -> 4;
             case SYNC_GROUP, LEAVE_GROUP -> 5;
             case LIST_OFFSETS, OFFSET_FETCH -> 7;

@@ -40,6 +40,7 @@ public final class KafkaHandlerWiring {
         handlers.add(SyncGroup.API, members::sync);
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
+        handlers.add(ConsumerGroupHeartbeat.API, ConsumerGroupHeartbeat::reject);
         var groupOffsets = new GroupOffsetHandler(services.api().groups(), services.metadata());
         handlers.add(OffsetCommit.API, groupOffsets::commit);
         handlers.add(OffsetFetch.API, groupOffsets::fetch);

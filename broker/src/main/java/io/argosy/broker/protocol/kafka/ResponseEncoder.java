@@ -126,7 +126,12 @@ final class ResponseEncoder {
         for (Field field : struct.fields()) {
             if (field.tag() < 0 && field.isIn(version)) {
                 Object value = field.valueIn(record);
-                if (value == null && field.nullSince() != Integer.MAX_VALUE) {
+                if (version >= field.nullSince() && field.type() instanceof WireType.Struct) {
+                    out.writeByte(value == null ? -1 : 1);
+                    if (value != null) {
+                        write(field.type(), value);
+                    }
+                } else if (value == null && field.nullSince() != Integer.MAX_VALUE) {
                     writeLength(field.type(), version >= field.nullSince() ? -1 : 0);
                 } else {
                     write(field.type(), requireNonNull(value, field.accessor().getName()));
