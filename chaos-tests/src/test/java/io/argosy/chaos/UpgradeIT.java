@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.PushConsumer;
@@ -69,7 +70,7 @@ class UpgradeIT {
     private void start(Release release, String name) throws IOException {
         oldCluster =
                 TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()));
-        cluster = oldCluster.withEnvironment(Map.of());
+        cluster = oldCluster.withEnvironment(Map.of("ARGOSY_CLIENT_KAFKA", "true"));
     }
 
     /** Sends messages one at a time and consumes them, with RocketMQ gRPC clients. */
@@ -253,7 +254,25 @@ class UpgradeIT {
             assertSendIsDenied(client);
             shop.finish();
             await().until(() -> shipped.containsAll(shop.sentBodies));
+            if (LongRun.ENABLED) {
+                assertKafkaClientsShareTheTopic(shop, shipped);
+            }
         }
+    }
+
+    private void assertKafkaClientsShareTheTopic(Application shop, Set<String> shipped) throws Exception {
+        // Kafka clients cannot authenticate.
+        cluster.runCli("cluster", "access", "off");
+        String servers = KafkaTopics.bootstrapServers(cluster);
+        String body = "order from Kafka";
+        KafkaTopics.send(servers, TOPIC, body);
+
+        assertThat(KafkaTopics.readAll(servers, TOPIC))
+                .extracting(ConsumerRecord::value)
+                .containsAll(shop.sentBodies)
+                .contains(body)
+                .hasSize(shop.sentBodies.size() + 1);
+        await().until(() -> shop.receivedBodies.contains(body) && shipped.contains(body));
     }
 
     @Test
