@@ -119,7 +119,7 @@ class KafkaFailoverIT {
 
         synchronized String describeGaps() {
             gapsMillis.sort(null);
-            return "median %d ms, maximum %d ms".formatted(gapsMillis.get(KILLS / 2), gapsMillis.get(KILLS - 1));
+            return "median %s ms, maximum %s ms".formatted(gapsMillis.get(KILLS / 2), gapsMillis.get(KILLS - 1));
         }
     }
 
@@ -168,7 +168,7 @@ class KafkaFailoverIT {
         }
 
         String endRound() {
-            return "%s producer %d ms, consumers %d ms".formatted(topic, acknowledged.endRound(), received.endRound());
+            return "%s producer %s ms, consumers %s ms".formatted(topic, acknowledged.endRound(), received.endRound());
         }
 
         void expectNewRecords() {
