@@ -42,6 +42,12 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     /** Keeps node IDs far below 2^31, because Kafka's Java client derives further IDs by subtracting them from that. */
     private static final int GROUP_HASH_MASK = (1 << 19) - 1;
 
+    /** Kafka's tools would read offsets from this topic. For the other protocols, it is an ordinary name. */
+    private static final String OFFSETS_TOPIC = "__consumer_offsets";
+
+    private static final BrokerError RESERVED_TOPIC =
+            new BrokerError(ErrorCode.ILLEGAL_TOPIC, "topic " + OFFSETS_TOPIC + " is reserved for the system");
+
     /**
      * @param ownGroup describes this broker group
      * @param groupUuid returns the UUID of {@code ownGroup} cheaply
@@ -213,6 +219,9 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     /** Returns why the caller cannot use a topic of this name, whether or not it exists. */
     private Optional<BrokerError> rejection(Caller caller, String name) {
+        if (name.equals(OFFSETS_TOPIC)) {
+            return Optional.of(RESERVED_TOPIC);
+        }
         return ResourceNames.topicNameError(name)
                 .map(problem -> new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem))
                 .or(() -> dependencies.authorizer.topicVisibilityError(caller, name))
@@ -255,6 +264,9 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     @Override
     public Optional<BrokerError> ensurePinned(Caller caller, String name) {
+        if (name.equals(OFFSETS_TOPIC)) {
+            return Optional.of(RESERVED_TOPIC);
+        }
         Optional<TopicView> topic = topics.topic(name);
         if (topic.isEmpty()
                 || topic.get().pinned()

@@ -31,8 +31,7 @@ public final class ResourceNames {
             "BenchmarkTest",
             "OFFSET_MOVED_EVENT",
             "TRANS_CHECK_MAX_TIME_TOPIC",
-            "CHECKPOINT_TOPIC",
-            "__consumer_offsets");
+            "CHECKPOINT_TOPIC");
 
     private ResourceNames() {}
 

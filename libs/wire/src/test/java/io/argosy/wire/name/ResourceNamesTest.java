@@ -10,7 +10,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ResourceNamesTest {
 
     @ParameterizedTest
-    @ValueSource(strings = {"a", "Az09_-%|", "%DLQ%group", "%RETRY%group", "a.b", ".a", "a.", "...", "%DLQ%a.b"})
+    @ValueSource(
+            strings = {
+                "a",
+                "Az09_-%|",
+                "%DLQ%group",
+                "%RETRY%group",
+                "a.b",
+                ".a",
+                "a.",
+                "...",
+                "%DLQ%a.b",
+                "__consumer_offsets"
+            })
     void legalNamesPass(String name) {
         assertThat(ResourceNames.topicNameError(name)).isEmpty();
         assertThat(ResourceNames.groupNameError(name)).isEmpty();
@@ -24,15 +36,7 @@ final class ResourceNamesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "TBW102",
-                "SCHEDULE_TOPIC_XXXX",
-                "rmq_sys_x",
-                "RMQ_SYS_TRACE_TOPIC",
-                "BenchmarkTest",
-                "__consumer_offsets"
-            })
+    @ValueSource(strings = {"TBW102", "SCHEDULE_TOPIC_XXXX", "rmq_sys_x", "RMQ_SYS_TRACE_TOPIC", "BenchmarkTest"})
     void systemTopicsAreReserved(String name) {
         assertThat(ResourceNames.topicNameError(name)).isPresent();
     }
