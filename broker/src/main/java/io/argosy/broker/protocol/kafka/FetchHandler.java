@@ -7,7 +7,6 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RecordReader;
 import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
-import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -43,7 +42,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     /** The records by position in the list of queues that are read. Guarded by this. */
     private final Map<Integer, ByteBuf> records = new HashMap<>();
 
-    FetchHandler(BrokerServices services, Fetch.Request request, KafkaCall<Fetch.Response> call) {
+    FetchHandler(Services services, Fetch.Request request, KafkaCall<Fetch.Response> call) {
         super(services, call);
         this.request = request;
     }

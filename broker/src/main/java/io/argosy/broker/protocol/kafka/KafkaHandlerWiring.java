@@ -1,5 +1,9 @@
 package io.argosy.broker.protocol.kafka;
 
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.MessagingApi;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.server.listener.NonGrpcProtocol;
 import io.argosy.server.process.ComponentLifecycle;
@@ -20,7 +24,7 @@ public final class KafkaHandlerWiring {
         workers.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         lifecycle.onStop("Kafka workers", workers::shutdown);
         return new KafkaProtocol(
-                handlers(services),
+                handlers(services.api(), services.metadata(), services.leadership(), services.timers()),
                 () -> KafkaAdmission.clusterRejection(services.features(), services.routes()),
                 client -> KafkaAdmission.clientRejection(services.authorizer(), client),
                 workers,
@@ -29,30 +33,27 @@ public final class KafkaHandlerWiring {
                 services.metrics());
     }
 
-    private static KafkaHandlerTable handlers(BrokerServices services) {
+    static KafkaHandlerTable handlers(
+            MessagingApi api, ClusterMetadataApi cluster, LeadershipView leadership, MonotonicScheduler timers) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
-        MetadataHandler metadata = new MetadataHandler(services.metadata());
+        MetadataHandler metadata = new MetadataHandler(cluster);
         handlers.add(Metadata.API, metadata::describeTopics);
         handlers.add(DescribeCluster.API, metadata::describeCluster);
-        handlers.add(FindCoordinator.API, new FindCoordinatorHandler(services.metadata()));
-        var members = new GroupMembershipHandler(services.api().groups());
+        handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster));
+        var members = new GroupMembershipHandler(api.groups());
         handlers.add(JoinGroup.API, members::join);
         handlers.add(SyncGroup.API, members::sync);
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
         handlers.add(ConsumerGroupHeartbeat.API, ConsumerGroupHeartbeat::reject);
-        var groupOffsets = new GroupOffsetHandler(services.api().groups(), services.metadata());
+        var groupOffsets = new GroupOffsetHandler(api.groups(), cluster);
         handlers.add(OffsetCommit.API, groupOffsets::commit);
         handlers.add(OffsetFetch.API, groupOffsets::fetch);
-        handlers.add(Fetch.API, (request, call) -> new FetchHandler(services, request, call).start());
-        handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(services, request, call).start());
+        var reads = new ReadCall.Services(api.recordReader(), cluster, leadership);
+        handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());
+        handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(reads, request, call).start());
         handlers.add(
-                Produce.API,
-                new ProduceHandler(
-                        services.api().recordBatchPublisher(),
-                        services.metadata(),
-                        services.leadership(),
-                        services.timers()::nanoTime));
+                Produce.API, new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers::nanoTime));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new SecureRandom()));
         return handlers;
     }

@@ -6,7 +6,6 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RecordReader.OffsetQuery;
 import io.argosy.broker.api.RecordReader.OffsetResult;
 import io.argosy.broker.api.RecordReader.Target;
-import io.argosy.broker.protocol.common.BrokerServices;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -22,7 +21,7 @@ final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResu
 
     private final ListOffsets.Request request;
 
-    ListOffsetsHandler(BrokerServices services, ListOffsets.Request request, KafkaCall<ListOffsets.Response> call) {
+    ListOffsetsHandler(Services services, ListOffsets.Request request, KafkaCall<ListOffsets.Response> call) {
         super(services, call);
         this.request = request;
     }

@@ -1,10 +1,10 @@
 package io.argosy.broker.protocol.kafka;
 
 import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.RecordReader;
 import io.argosy.broker.leader.core.LeadershipView;
-import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.server.listener.ByteBudget;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,14 +22,17 @@ abstract class ReadCall<R, T> implements Completion<List<T>> {
     /** The estimated heap that a partition takes while it is read or awaited, and then in the response. */
     private static final int PARTITION_BYTES = 256;
 
-    final BrokerServices services;
+    /** The parts of the broker that a read uses. */
+    record Services(RecordReader reader, ClusterMetadataApi metadata, LeadershipView leadership) {}
+
+    final Services services;
     final KafkaCall<R> call;
     private final LeadershipView.View leadership;
 
     /** For each partition of the request, the reason why it is not passed to the session, or else {@code NONE}. */
     final List<KafkaError> rejections = new ArrayList<>();
 
-    ReadCall(BrokerServices services, KafkaCall<R> call) {
+    ReadCall(Services services, KafkaCall<R> call) {
         this.services = services;
         this.call = call;
         this.leadership = services.leadership().view();
@@ -53,7 +56,7 @@ abstract class ReadCall<R, T> implements Completion<List<T>> {
 
     final RecordReader.Session session() {
         return call.connectionState(RecordReader.Session.class, () -> {
-            RecordReader.Session session = services.api().recordReader().openSession();
+            RecordReader.Session session = services.reader().openSession();
             call.connection().onClosed(session::close);
             return session;
         });

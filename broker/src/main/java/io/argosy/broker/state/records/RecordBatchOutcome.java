@@ -3,7 +3,7 @@ package io.argosy.broker.state.records;
 /**
  * The result of applying one record batch.
  *
- * @param baseOffset the queue offset of the first record; -1 unless the batch {@linkplain #isInQueue is in the queue}
+ * @param baseOffset the queue offset of the first record; -1 unless the batch is stored or a duplicate
  */
 public record RecordBatchOutcome(Status status, long baseOffset) {
     /** Whether the batch was stored, and otherwise why not. */
@@ -23,9 +23,5 @@ public record RecordBatchOutcome(Status status, long baseOffset) {
 
     public static RecordBatchOutcome rejected(Status status) {
         return new RecordBatchOutcome(status, -1);
-    }
-
-    public boolean isInQueue() {
-        return baseOffset >= 0;
     }
 }

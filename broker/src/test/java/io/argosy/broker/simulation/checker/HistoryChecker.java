@@ -20,6 +20,7 @@ public final class HistoryChecker {
     private final ExpiryChecker expiry = new ExpiryChecker(() -> this.now);
     private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends, expiry);
     private final ChosenIdChecker chosenIds = new ChosenIdChecker();
+    private final KafkaChecker kafka = new KafkaChecker();
     private Optional<PriorityChecker> priorities = Optional.empty();
     private final BackupChecker backup = new BackupChecker();
     private final ReserveChecker reserves = new ReserveChecker(deliveryChecker);
@@ -457,6 +458,7 @@ public final class HistoryChecker {
     public Optional<RuleViolation> livenessViolation() {
         try {
             sends.checkFinalState();
+            kafka.checkFinalState();
         } catch (RuleViolation unfinished) {
             return Optional.of(unfinished);
         }
@@ -489,6 +491,10 @@ public final class HistoryChecker {
 
     public ExpiryChecker expiry() {
         return expiry;
+    }
+
+    public KafkaChecker kafka() {
+        return kafka;
     }
 
     public BackupChecker backup() {

@@ -93,6 +93,9 @@ public enum Rule {
             "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
             "A late acknowledgement from a push consumer is accepted unless the offsets were reset."),
     DEPOSED("concepts/guarantees.md#failover", "A leader that was deposed before a request arrived delivers nothing."),
+    CURRENT_OFFSETS(
+            "concepts/guarantees.md#failover",
+            "The offsets that a Kafka client looks up include every earlier acknowledged send and commit."),
     PRIORITY(
             "concepts/guarantees.md#ordering",
             "A receive gets no message of a priority topic while one of a higher level waits."),

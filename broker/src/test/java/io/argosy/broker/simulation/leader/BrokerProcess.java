@@ -15,6 +15,7 @@ import io.argosy.broker.leader.session.TransactionCheckSource;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.leader.upgrade.FeatureLevelHold;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.protocol.kafka.EmbeddedKafkaPort;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -49,6 +50,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** One broker process until it exits: the production state and leader layers, in virtual time. */
 final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
@@ -73,6 +75,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private final List<Consumer<ProposeResult>> waitingOperators = new ArrayList<>();
     private boolean alive = true;
+    private @Nullable EmbeddedKafkaPort kafkaPort;
     private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
     /** The transaction checks that this replica has delivered since its last report. */
     private List<Long> checkedTransactionTickets = List.of();
@@ -211,6 +214,13 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     LeadershipView.View leadershipView() {
         return leader.leadership().view();
+    }
+
+    EmbeddedKafkaPort kafkaPort() {
+        if (kafkaPort == null) {
+            kafkaPort = new EmbeddedKafkaPort(leader, workers(), this);
+        }
+        return kafkaPort;
     }
 
     LeaderRpcHandler handlerFor(String method) {

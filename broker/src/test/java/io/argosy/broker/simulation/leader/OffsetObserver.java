@@ -112,6 +112,8 @@ final class OffsetObserver {
             reportDeadLetter(topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()), message);
         } else if (topic.equals(NamedProducer.TOPIC)) {
             simulation.checker().onChosenIdStored(NamedProducer.sendOf(message), stored.offset());
+        } else if (topic.equals(KafkaClients.TOPIC)) {
+            simulation.checker().kafka().onStored(message.getBody().toStringUtf8());
         } else if (topic.equals(AtomicOutputs.TOPIC)) {
             AtomicOutputs.reportStored(message, simulation.checker());
         } else {

@@ -43,6 +43,41 @@ class PlantedBugDetectionTest {
     static List<Fault> faults() {
         return List.of(
                 new Fault(
+                        Rule.SENT_IN_ORDER,
+                        "Kafka: an unknown producer may begin at any sequence number",
+                        "state/records/IdempotentProducerTable.java",
+                        "batch.baseSequence() != 0",
+                        "false",
+                        42),
+                new Fault(
+                        Rule.REJECTED,
+                        "Kafka: an unknown outcome is reported as not stored",
+                        "protocol/kafka/ProduceHandler.java",
+                        "end(KafkaError.REQUEST_TIMED_OUT,",
+                        "end(KafkaError.NOT_LEADER_OR_FOLLOWER,",
+                        6_092_842),
+                new Fault(
+                        Rule.CURRENT_OFFSETS,
+                        "Kafka: an offset is out of range without a quorum round",
+                        "leader/consume/RecordFetch.java",
+                        "hasErrors && !confirmed",
+                        "false",
+                        42),
+                new Fault(
+                        Rule.CURRENT_OFFSETS,
+                        "Kafka: the end offset is listed without a quorum round",
+                        "leader/consume/RecordReadService.java",
+                        "confirmLeadership(confirmed -> {",
+                        "CompletableFuture.completedFuture(true).thenAccept(confirmed -> {",
+                        42),
+                new Fault(
+                        Rule.CURRENT_OFFSETS,
+                        "Kafka: a committed offset is looked up without a quorum round",
+                        "leader/coordinator/GroupCoordinator.java",
+                        "progress.runAfterLeadershipConfirmed(completion, lookUp);",
+                        "lookUp.run();",
+                        42),
+                new Fault(
                         Rule.DEPOSED,
                         "an entry that is appended before a request and applied after it confirms the leadership",
                         "leader/core/ProposalTracker.java",

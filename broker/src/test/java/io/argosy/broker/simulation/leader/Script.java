@@ -86,7 +86,9 @@ record Script(
         /** Messages have a time to live, and consumers start late. */
         EXPIRY(12),
         /** New processes of named producers send the same IDs again, within and after the deduplication window. */
-        CHOSEN_IDS(40);
+        CHOSEN_IDS(40),
+        /** Kafka clients produce, fetch, and commit and look up offsets, while leaders change. */
+        KAFKA(40);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int messagesPerPoisonMessage;
@@ -97,7 +99,7 @@ record Script(
 
         /** Returns whether each history has a leader kill, a trim and a restore. */
         boolean hasRestore() {
-            return this == PRIORITY || this == EXPIRY || this == CHOSEN_IDS;
+            return this == PRIORITY || this == EXPIRY || this == CHOSEN_IDS || this == KAFKA;
         }
 
         /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
@@ -119,6 +121,9 @@ record Script(
             }
             if (seed % 32 == 30) {
                 return CHOSEN_IDS;
+            }
+            if (seed % 64 == 42) {
+                return KAFKA;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -306,7 +311,8 @@ record Script(
                     }
                 }
                 case FILTERS, POISON_MESSAGES, DAYS, MISTAKES -> addSingleTopicAndGroup(random.nextInt(4) == 0);
-                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP, CHOSEN_IDS -> addSingleTopicAndGroup(false);
+                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP, CHOSEN_IDS, KAFKA ->
+                    addSingleTopicAndGroup(false);
                 case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
                 case REDRIVE -> addSingleTopicAndGroup(true);
                 case FLOOD -> addLowTrafficTopics();
@@ -393,6 +399,9 @@ record Script(
             }
             if (scenario == Scenario.CHOSEN_IDS) {
                 addChosenIdSteps();
+            }
+            if (scenario == Scenario.KAFKA) {
+                addKafkaSteps();
             }
             if (scenario.hasRestore()) {
                 addKillTrimAndRestore();
@@ -609,6 +618,12 @@ record Script(
                     random.nextLong(durationMillis - 10_000),
                     "all replicas are restored",
                     BrokerSimulation::restoreFromSnapshot);
+        }
+
+        private void addKafkaSteps() {
+            topics.add(new TopicPlan(KafkaClients.TOPIC, false, 1, true));
+            addStep(0, "Kafka clients start", (simulation, random) -> new KafkaClients(simulation, random).run());
+            addFaults();
         }
 
         private void addChosenIdSteps() {

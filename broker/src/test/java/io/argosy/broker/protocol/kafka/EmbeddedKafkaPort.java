@@ -1,0 +1,82 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ClusterMetadataApi.Cluster;
+import io.argosy.broker.api.ClusterMetadataApi.Description;
+import io.argosy.broker.api.ClusterMetadataApi.Leader;
+import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.metrics.BrokerMetrics;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientLimits;
+import io.grpc.netty.shaded.io.netty.buffer.UnpooledByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** The production connection and request handlers without sockets or threads, for the simulator. */
+public final class EmbeddedKafkaPort {
+    private final ClientLimits limits = ClientLimits.of(64 << 20, 64 << 20, Integer.MAX_VALUE);
+    private final KafkaProtocol protocol;
+
+    public EmbeddedKafkaPort(LeaderWiring leader, Executor workers, MonotonicScheduler timers) {
+        var handlers = KafkaHandlerWiring.handlers(leader.api(), new NoMetadata(), leader.leadership(), timers);
+        protocol = new KafkaProtocol(
+                handlers,
+                Optional::empty,
+                client -> Optional.empty(),
+                workers,
+                timers,
+                Duration.ofDays(1),
+                new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime));
+    }
+
+    /** Returns a new connection, which makes progress only while its caller runs its pending tasks. */
+    public EmbeddedChannel connect() {
+        ClientConnection client = ClientConnection.forForwardedClient(limits, "client:1");
+        EmbeddedChannel channel = new EmbeddedChannel(protocol.handler(client, Optional.empty()));
+        channel.config().setAllocator(new UnpooledByteBufAllocator(false, true));
+        var unused = channel.closeFuture().addListener(closed -> client.close());
+        return channel;
+    }
+
+    /** Simulated clients choose a replica themselves, and identify topics by name. */
+    private static final class NoMetadata implements ClusterMetadataApi {
+        @Override
+        public CompletableFuture<Cluster> describeCluster() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<Description> describeTopics(Caller caller, TopicQuery query, Executor executor) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Optional<Leader> leader() {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<UUID> topicUuid(String topic) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<String> topicName(UUID uuid) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<BrokerError> ensurePinned(Caller caller, String topic) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.broker.protocol.kafka.KafkaTestClient;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+
+/** One connection of a simulated Kafka client. It carries real frames in order, and closes after a timeout. */
+final class KafkaSocket {
+    static final long TIMEOUT_NANOS = 2 * VirtualTime.SECOND;
+
+    private final BrokerProcess process;
+    private final EmbeddedChannel channel;
+    private final long latencyNanos;
+    private final long closeAtNanos;
+    private final Deque<Consumer<ByteBufferAccessor>> responseReaders = new ArrayDeque<>();
+
+    KafkaSocket(BrokerProcess process) {
+        this.process = process;
+        this.channel = process.kafkaPort().connect();
+        this.latencyNanos = process.simulation().group().networkDelayNanos();
+        this.closeAtNanos = process.nanoTime() + TIMEOUT_NANOS;
+        process.runAfter(latencyNanos, () -> poll(VirtualTime.MILLI));
+    }
+
+    /** Sends a request. If its response arrives, fills {@code response} with it and passes that to the listener. */
+    <R extends ApiMessage> void call(ApiMessage request, int version, R response, Consumer<R> listener) {
+        short headerVersion = ApiMessageType.fromApiKey(request.apiKey()).responseHeaderVersion((short) version);
+        responseReaders.add(frame -> {
+            new ResponseHeaderData().read(frame, headerVersion);
+            response.read(frame, (short) version);
+            listener.accept(response);
+        });
+        byte[] frame = KafkaTestClient.frame(request, version, 0, "simulated");
+        process.runAfter(latencyNanos, () -> {
+            if (channel.isOpen()) {
+                channel.writeInbound(Unpooled.wrappedBuffer(frame));
+            }
+        });
+    }
+
+    private void poll(long intervalNanos) {
+        channel.runPendingTasks();
+        for (ByteBuf frame = channel.readOutbound(); frame != null; frame = channel.readOutbound()) {
+            var bytes = ByteBuffer.wrap(ByteBufUtil.getBytes(frame.skipBytes(Integer.BYTES)));
+            frame.release();
+            responseReaders.remove().accept(new ByteBufferAccessor(bytes));
+        }
+        if (!channel.isOpen()) {
+            throw new IllegalStateException("the broker has closed a connection with valid requests");
+        }
+        if (process.nanoTime() < closeAtNanos) {
+            process.runAfter(intervalNanos, () -> poll(intervalNanos * 3 / 2));
+        } else {
+            channel.finishAndReleaseAll();
+        }
+    }
+}
