@@ -55,7 +55,7 @@ final class StartOffsetResolver {
     void commitIfStartingAtLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
                 || !service.deliverySettings().startsAtLatest(group)
-                || service.dependencies().groupTable().hasProgress(group, topic.topicId())) {
+                || service.dependencies().groupTable().hasPosition(group, topic.topicId())) {
             action.run();
             return;
         }
@@ -80,7 +80,7 @@ final class StartOffsetResolver {
         if (service.rejectIfOverloaded(completion)) {
             return;
         }
-        if (!service.dependencies().groupTable().hasProgress(key.group(), key.topicId()) && proposedKeys.add(key)) {
+        if (!service.dependencies().groupTable().hasPosition(key.group(), key.topicId()) && proposedKeys.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
                 replicator.enqueueUrgently(
                         new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
@@ -102,7 +102,7 @@ final class StartOffsetResolver {
         QueueMessageSource queues = service.queueMessages();
         long oldest = queues.minOffset(queue.topicId(), queue.queueId());
         PerUserLruCache.Key key = PerUserLruCache.key(queue.group(), Integer.toString(queue.topicId()));
-        boolean begun = groupTable.hasProgress(queue.group(), queue.topicId());
+        boolean begun = groupTable.hasPosition(queue.group(), queue.topicId());
         if (!begun) {
             firstReadMillis.put(key, service.nowMillis());
         }

@@ -52,6 +52,9 @@ final class RebalancingGroup {
     private static final int SESSION_MILLIS_MAX = 1_800_000;
     private static final int PROTOCOLS_MAX = 100;
 
+    /** The protocol type outlives the members, so no memory budget covers it. */
+    private static final int PROTOCOL_TYPE_CHARS_MAX = 255;
+
     /** The effects of the state machine. */
     interface Environment {
         /** Returns an ID that no leader has returned before. */
@@ -190,6 +193,11 @@ final class RebalancingGroup {
                 || request.protocols().isEmpty()
                 || request.protocols().size() > PROTOCOLS_MAX) {
             throw error(Reason.INCOMPATIBLE_PROTOCOL, "needs a protocol type and 1 to " + PROTOCOLS_MAX + " protocols");
+        }
+        if (request.protocolType().length() > PROTOCOL_TYPE_CHARS_MAX) {
+            throw error(
+                    Reason.INCOMPATIBLE_PROTOCOL,
+                    "needs a protocol type of at most " + PROTOCOL_TYPE_CHARS_MAX + " characters");
         }
         if ((!members.isEmpty() && !request.protocolType().equals(protocolType))
                 || request.protocols().stream().map(Protocol::name).noneMatch(this::isSupportedByAll)) {

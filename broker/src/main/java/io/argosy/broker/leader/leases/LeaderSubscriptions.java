@@ -702,7 +702,8 @@ public final class LeaderSubscriptions {
         subscriptionsByTopicId
                 .computeIfAbsent(key.topicId, id -> new LinkedHashSet<>())
                 .add(active);
-        boolean latest = progress.isEmpty() && deliverySettings.startsAtLatest(key.group);
+        boolean latest = progress.values().stream().noneMatch(QueueProgress::hasPosition)
+                && deliverySettings.startsAtLatest(key.group);
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);

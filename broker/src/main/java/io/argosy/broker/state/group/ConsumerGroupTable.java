@@ -231,6 +231,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return findQueue(queue).flatMap(applied -> applied.committedOffset(store));
     }
 
+    /** Returns the position of the queue's oldest retained message. May block on the state store. */
+    public CommittedOffset oldestOffset(GroupQueueKey queue) {
+        return new CommittedOffset(offsetRanges.minOffset(queue.topicId(), queue.queueId()), "");
+    }
+
     private synchronized void configure(ConfigureConsumerGroup command, long entryTimeMillis) {
         boolean isNew = !groups.containsKey(command.name());
         if (isNew) {
@@ -336,6 +341,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     public synchronized boolean hasProgress(String name, int topicId) {
         return queuesByTopicOf(name).containsKey(topicId);
+    }
+
+    /** Like {@link #hasProgress}, but a Kafka subscription without a commit does not count. */
+    public synchronized boolean hasPosition(String name, int topicId) {
+        return queuesOf(name, topicId).values().stream().anyMatch(queue -> queue.progress.hasPosition());
     }
 
     private synchronized void storeFilters(StoreConsumerFilters command) {

@@ -57,6 +57,11 @@ public final class QueueProgress {
         return hasStartOffset;
     }
 
+    /** Returns false if this only records that Kafka consumers have subscribed. */
+    public boolean hasPosition() {
+        return resumeOffset().isPresent() || hasProgressFrom(0);
+    }
+
     public long baseOffset() {
         return acked.baseOffset();
     }

@@ -115,11 +115,17 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         });
         lifecycle.load(store);
         nextTopicIdAtLoad = nextId;
+        List<TopicView> loaded = new ArrayList<>();
         store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
-            put(decode(ByteBuffer.wrap(key).getInt(), value));
+            loaded.add(decode(ByteBuffer.wrap(key).getInt(), value));
             return true;
         });
         // Readers continue during a reload, and must not miss a topic of the version that they see.
+        int maxId = loaded.stream().mapToInt(TopicView::topicId).max().orElse(0);
+        @Nullable TopicView[] ids = new @Nullable TopicView[maxId + 1];
+        loaded.forEach(topic -> ids[topic.topicId()] = topic);
+        byId = ids;
+        loaded.forEach(this::put);
         byName.values().removeIf(topic -> !topic.equals(topicOrNull(topic.topicId())));
         version = appliedVersion;
     }
@@ -327,7 +333,6 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         pendingChanges.clear();
         dirtyIds.clear();
         softDeletedTopics.clear();
-        byId = new @Nullable TopicView[16];
         load(store);
         settingsChangeCount.incrementAndGet();
         for (TopicView topic : before) {

@@ -119,6 +119,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
         final String name;
         String group = "g";
         String instanceId = "";
+        String protocolType = "consumer";
         boolean confirmsId;
         boolean canSkipAssignment;
         List<Protocol> protocols = List.of(protocol("range", "orders"));
@@ -157,7 +158,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
                     name,
                     SESSION_SECONDS * 1000,
                     REBALANCE_SECONDS * 1000,
-                    "consumer",
+                    protocolType,
                     protocols,
                     confirmsId,
                     canSkipAssignment);

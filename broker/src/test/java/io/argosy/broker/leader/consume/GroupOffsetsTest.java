@@ -8,12 +8,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.ConsumerOffsetApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
@@ -29,6 +32,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -258,6 +263,41 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         assertThat(messages).hasSize(7);
         acknowledge(messages.get(0));
         assertThat(committed()).contains(at(4));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void queueThatWasEmptyResumesAtItsOldestMessageOnlyAfterGrpcConsumers(boolean hadGrpcConsumers) {
+        if (hadGrpcConsumers) {
+            receive(false).messages().forEach(this::acknowledge);
+        }
+        stabilize(a);
+        a.commit(10);
+        failOver();
+        publish(0, 2);
+        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+        publish(0, 1);
+        QueueName queue = new QueueName("orders", 0);
+        Reply<Offsets> lookup =
+                call((context, reply) -> coordinator.fetchCommitted(context, "g", Optional.of(Set.of(queue)), reply));
+        assertThat(lookup.result().offsets()).isEqualTo(hadGrpcConsumers ? Map.of(queue, at(2)) : Map.of());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void subscriptionWithoutACommitKeepsTheLatestStartPosition(boolean pulls) {
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(StartPosition.LATEST)));
+        stabilize(a);
+        a.leave();
+        if (pulls) {
+            consumeService
+                    .startOffsetResolver()
+                    .commitIfStartingAtLatest("g", leader.topics.topic(1).orElseThrow(), new Reply<>(), () -> {});
+        } else {
+            receive(false);
+        }
+        advanceTime(60);
+        assertThat(committed()).contains(at(10));
     }
 
     @Test

@@ -133,6 +133,17 @@ final class GroupRebalanceTest extends GroupCoordinatorFixture {
     }
 
     @Test
+    void onlyAShortProtocolTypeOutlivesTheMembers() {
+        a.protocolType = "t".repeat(256);
+        assertThat(a.join().outcome).isEqualTo(INCOMPATIBLE_PROTOCOL);
+        a.protocolType = "t".repeat(255);
+        stabilize(a);
+        a.leave();
+        assertThat(stored().protocol()).isEmpty();
+        assertThat(stored().assignorId()).isEmpty();
+    }
+
+    @Test
     void majorityChoosesAmongTheCommonProtocols() {
         a.protocols = List.of(protocol("range"), protocol("sticky"));
         b.protocols = List.of(protocol("own"), protocol("sticky"), protocol("range"));

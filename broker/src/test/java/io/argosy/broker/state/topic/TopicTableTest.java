@@ -55,6 +55,7 @@ class TopicTableTest {
         create("new", 1);
         InvocationHandler checkBeforeEachRead = (proxy, method, arguments) -> {
             assertThat(lagging.topic("kept")).isPresent();
+            assertThat(lagging.topic(1)).isPresent();
             assertThat(lagging.version()).isEqualTo(2);
             return method.invoke(store, arguments);
         };
