@@ -228,8 +228,9 @@ final class KafkaFetchTest {
                 assertThat(partitions(client.call(one, 17)))
                         .allMatch(
                                 each -> each.errorCode() == 0 && each.records().sizeInBytes() == 0);
-                assertThat(partitions(client.call(many, 17)))
-                        .allMatch(each -> errorOf(each) == Errors.KAFKA_STORAGE_ERROR);
+                assertThat(partitions(client.call(many.duplicate().setMaxWaitMs(0), 17)))
+                        .allMatch(
+                                each -> each.errorCode() == 0 && each.records().sizeInBytes() == 0);
             } finally {
                 budget.release(budget.capacityBytes());
             }

@@ -94,6 +94,7 @@ final class RecordFetch {
     private int bytes;
     private int costlyReads;
     private boolean neededDisk;
+    private Optional<QueueName> firstOversizedQueue = Optional.empty();
 
     RecordFetch(
             RecordReadService service,
@@ -337,6 +338,9 @@ final class RecordFetch {
         if (size == 0 && bytes > 0 && limit < queue.request.bytesMax()) {
             return Next.RESPONSE_FULL;
         }
+        if (size == 0 && bytes > 0 && firstOversizedQueue.isEmpty()) {
+            firstOversizedQueue = Optional.of(queue.request.queue());
+        }
         if (size > 0 && !sink.add(position, batches, size)) {
             return Next.NO_MEMORY;
         }
@@ -350,7 +354,8 @@ final class RecordFetch {
     }
 
     private void complete(Optional<QueueName> nextQueue) {
-        session.nextQueue = nextQueue;
+        // A batch above its queue's limit can only begin a response, so the broker's rotation must not pass over it.
+        session.nextQueue = nextQueue.map(firstOversizedQueue::orElse);
         session.batches.usesDisk = neededDisk;
         end(() -> completion.complete(queues.stream()
                 .map(queue -> new QueueResult(queue.error, queue.bounds))

@@ -95,7 +95,7 @@ public final class RecordReadService implements RecordReader {
         final BatchLoader.Reader batches = loader.openReader();
         volatile Optional<RecordFetch> currentFetch = Optional.empty();
 
-        /** The queue before which a limit of the broker has ended the last response. The next fetch reads it first. */
+        /** The first queue left out of the last response, if a limit of the broker ended it. The next fetch reads it first. */
         Optional<QueueName> nextQueue = Optional.empty();
 
         @Override

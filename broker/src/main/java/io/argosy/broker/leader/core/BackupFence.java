@@ -2,7 +2,6 @@ package io.argosy.broker.leader.core;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
-import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.state.backup.BackupState.Mode;
 import io.argosy.broker.state.command.Command;
 import io.argosy.wire.access.AccessPermission;
@@ -112,7 +111,7 @@ public final class BackupFence {
             public void require(Caller caller, Action action, Resource resource, String name) {
                 authorizer.require(caller, action, resource, name);
                 if (mode().isFenced()) {
-                    throw new BrokerError(ErrorCode.FORBIDDEN, rejectionText());
+                    throw BrokerError.fenced(rejectionText());
                 }
             }
 

@@ -78,7 +78,7 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
     }
 
     private static KafkaError codeOf(BrokerError error) {
-        return switch (error.code()) {
+        return switch (error.retriableIfFenced().code()) {
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
             case TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
@@ -102,8 +102,15 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
                                 queues.orElse(found.offsets().keySet()),
                                 found.offsets(),
                                 topic -> lookupError(call, found, topic),
-                                KafkaError.NONE),
+                                requestError(found)),
                         error -> fetched(queues.orElse(Set.of()), Map.of(), topic -> error, error)));
+    }
+
+    /** The Java client retries NOT_COORDINATOR only as the error of the whole request. */
+    private static KafkaError requestError(Offsets found) {
+        return found.errorsByTopic().values().stream().anyMatch(error -> codeOf(error) == KafkaError.NOT_COORDINATOR)
+                ? KafkaError.NOT_COORDINATOR
+                : KafkaError.NONE;
     }
 
     /** An unknown topic is no error; it merely has no offsets. */

@@ -59,6 +59,7 @@ final class KafkaCall<R> {
     private boolean draining;
     private @Nullable ByteBuf responseFrame;
     private long responseBytes;
+    private long sessionBytes;
 
     KafkaCall(KafkaConnection owner, KafkaApi<?, R> api, RequestDecoder.Decoded<?> request, Runnable releaseRequest) {
         this.owner = owner;
@@ -132,6 +133,21 @@ final class KafkaCall<R> {
         });
     }
 
+    /** Like {@link #execute}, after a delay during which the request's memory stays reserved. */
+    void executeAfter(long delayNanos, Runnable task) {
+        if (delayNanos == 0) {
+            execute(task);
+            return;
+        }
+        boolean held = tryHoldRequest();
+        protocol.timers.schedule(delayNanos, () -> {
+            execute(task);
+            if (held) {
+                releaseRequest();
+            }
+        });
+    }
+
     /** Lets the connection's next request start before this one ends, if it has the same API. */
     void startNext() {
         nextMayStart = true;
@@ -153,6 +169,19 @@ final class KafkaCall<R> {
             responseBytes += reserved ? bytes : 0;
             return reserved;
         }
+    }
+
+    /** Reserves memory that is released with the request. A call may hold it while it waits. */
+    boolean tryReserveSessionMemory(long bytes) {
+        synchronized (lock) {
+            boolean reserved = state == State.RUNNING && sessionBudget().tryReserve(bytes);
+            sessionBytes += reserved ? bytes : 0;
+            return reserved;
+        }
+    }
+
+    private ByteBudget sessionBudget() {
+        return owner.client.limits().anonymousSessionMemoryBudget();
     }
 
     /** Logs and counts an error that the response will have, once for all partitions, and returns it. */
@@ -331,6 +360,9 @@ final class KafkaCall<R> {
     private void releaseRequest() {
         if (requestHolders.decrementAndGet() == 0) {
             releaseRequest.run();
+            if (sessionBytes > 0) {
+                sessionBudget().release(sessionBytes);
+            }
         }
     }
 

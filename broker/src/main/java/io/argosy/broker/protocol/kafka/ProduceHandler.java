@@ -54,7 +54,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     public void handle(Produce.Request request, KafkaCall<Produce.Response> call) {
         Operation operation = new Operation(request, call);
         if (operation.hasCompressedBatch) {
-            call.execute(operation::publish);
+            // A rejection would let the next request overtake this one, and would lose records with acks=0.
+            call.executeAfter(decompressionLimiter.delayNanos(operation.user, call.connection()), operation::publish);
         } else {
             operation.publish();
         }
@@ -275,7 +276,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     }
 
     private static KafkaError errorOf(BrokerError error) {
-        return switch (error.code()) {
+        return switch (error.retriableIfFenced().code()) {
             case TOPIC_NOT_FOUND -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
             case ILLEGAL_TOPIC -> KafkaError.INVALID_TOPIC_EXCEPTION;
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;

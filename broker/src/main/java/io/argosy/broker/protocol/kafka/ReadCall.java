@@ -47,10 +47,10 @@ abstract class ReadCall<R, T> implements Completion<List<T>> {
     /** Reserves memory for a request with many partitions. If there is none, ends the call and returns false. */
     final boolean reservePartitions() {
         int bytes = rejections.size() * PARTITION_BYTES;
-        if (bytes <= ByteBudget.SMALL_RESERVATION_BYTES_MAX || call.tryReserveResponse(bytes)) {
+        if (bytes <= ByteBudget.SMALL_RESERVATION_BYTES_MAX || call.tryReserveSessionMemory(bytes)) {
             return true;
         }
-        reject(BrokerError.retryLater("the memory for responses has no room for " + rejections.size() + " partitions"));
+        reject(BrokerError.retryLater("the memory for sessions has no room for " + rejections.size() + " partitions"));
         return false;
     }
 
@@ -74,7 +74,7 @@ abstract class ReadCall<R, T> implements Completion<List<T>> {
     abstract KafkaError unreadable();
 
     final KafkaError toKafkaError(BrokerError error) {
-        return switch (error.code()) {
+        return switch (error.retriableIfFenced().code()) {
             case OFFSET_NOT_FOUND -> KafkaError.OFFSET_OUT_OF_RANGE;
             case TOPIC_NOT_FOUND, NOT_FOUND, ILLEGAL_TOPIC -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
             case FORBIDDEN, UNAUTHORIZED -> call.rejected(KafkaError.TOPIC_AUTHORIZATION_FAILED, error.text());

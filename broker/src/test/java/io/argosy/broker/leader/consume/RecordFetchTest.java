@@ -76,6 +76,18 @@ class RecordFetchTest {
     }
 
     @Test
+    void queueWithAnOversizedBatchGetsItsTurnWhenTheBrokerLimitsTheResponse() {
+        broker.publish(batch("a"), 0, 1, 2);
+        broker.responseBytesMax = BATCH_BYTES + 1;
+
+        for (String expected : List.of("0a||", "|0a|", "||0a", "0a||")) {
+            assertThat(broker.fetch(queueAt(0, 0), queueAt(1, 0, 1), queueAt(2, 0))
+                            .outcome())
+                    .isEqualTo(expected);
+        }
+    }
+
+    @Test
     void responseHasABoundedNumberOfDiskReadsAndTheNextContinuesAfterThem() {
         int count = RecordFetch.COSTLY_READS_MAX + 1;
         broker.publish(batch("a"), IntStream.range(0, count).toArray());

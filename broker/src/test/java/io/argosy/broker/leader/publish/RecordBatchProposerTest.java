@@ -12,7 +12,9 @@ import io.argosy.broker.api.RecordBatchPublisher.Result;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.metadata.LocalMetadataLeader;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -197,6 +199,11 @@ class RecordBatchProposerTest extends SendFixture {
                 new RecordBatchProposer(proposer, resolver, leader.queues, leader.features, leader.clock, () -> 1),
                 sequenced(0));
         assertThat(describe(outcomes.get(0))).isEqualTo("TOO_MANY_REQUESTS");
+        var metadata = new LocalMetadataLeader(
+                leader.raft, new LeadershipTracker(leader.raft.status().self()), leader.topics, resolver);
+        assertThat(metadata.autoCreate("", List.of("new")).join().values())
+                .extracting(error -> error.code().name())
+                .containsExactly("TOO_MANY_REQUESTS");
     }
 
     @Test

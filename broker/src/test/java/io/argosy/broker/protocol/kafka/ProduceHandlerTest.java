@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
@@ -253,9 +254,16 @@ class ProduceHandlerTest {
             assertThat(send(produce("t", large, large, large, large, large)))
                     .isEqualTo(("offset " + 5 * i + ", ").repeat(4) + "NOT_ENOUGH_REPLICAS");
         }
-        assertThat(send(produce("t", large, TestRecordBatch.of("a")))).isEqualTo("NOT_ENOUGH_REPLICAS, offset 15");
-        timers.advance(Duration.ofSeconds(1));
-        assertThat(send(produce("t", large))).isEqualTo("offset 15");
+        topicLookups.drainPermits();
+        client.send(produce("t", large), VERSION);
+        client.send(produce("t", TestRecordBatch.of("a")), VERSION);
+        await().atMost(Duration.ofMinutes(1)).until(() -> {
+            timers.advance(Duration.ofMillis(50));
+            return topicLookups.tryAcquire();
+        });
+        assertThat(describe(client.receive())).isEqualTo("offset 15");
+        assertThat(describe(client.receive())).isEqualTo("offset 20");
+        assertThat(Duration.ofNanos(timers.nanoTime())).isGreaterThan(Duration.ofMillis(350));
     }
 
     private void identifyAs(String software) {

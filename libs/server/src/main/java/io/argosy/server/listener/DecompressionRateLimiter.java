@@ -44,10 +44,13 @@ public final class DecompressionRateLimiter {
      * @return {@link Long#MAX_VALUE} unless the caller has exceeded its rate
      */
     public long allowedBytes(String user, ClientConnection connection, long requestBytes) {
+        return delayNanos(user, connection) > 0 ? bytesExemptFromRateLimit(requestBytes) : Long.MAX_VALUE;
+    }
+
+    /** Returns the time until the caller is within its rate again: from 0 to one second. */
+    public long delayNanos(String user, ClientConnection connection) {
         Long paid = quotaRefilledAtNanosByCaller.get(user.isEmpty() ? connection : user);
-        return paid != null && throttleNanos(paid, nanoClock.getAsLong()) > 0
-                ? bytesExemptFromRateLimit(requestBytes)
-                : Long.MAX_VALUE;
+        return paid == null ? 0 : Math.max(0, throttleNanos(paid, nanoClock.getAsLong()));
     }
 
     /** Counts a request's decompressed size against the caller's rate limit. */

@@ -1,0 +1,169 @@
+package io.argosy.broker.protocol.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupCoordinatorApi;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.leader.consume.BatchLoader;
+import io.argosy.broker.leader.consume.RecordReadService;
+import io.argosy.broker.leader.core.BackupFence;
+import io.argosy.broker.leader.core.LeadershipTracker;
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.metrics.BrokerMetrics;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChange;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientLimits;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The handlers for consumers on a connection without sockets or threads. */
+class ConsumerHandlersTest {
+    private static final short FETCH_VERSION = 11;
+    private static final short OFFSET_FETCH_VERSION = 5;
+
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
+    private final ManualTimers timers = new ManualTimers();
+    private final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 1);
+    private final ByteBudget sessionMemory = limits.anonymousSessionMemoryBudget();
+    private BackupState.Mode mode = BackupState.Mode.ON;
+    private boolean authorized = true;
+    private final TopicAccessChecker access = new TopicAccessChecker(
+            leader.topics,
+            new BackupFence("g1", () -> mode).wrapAuthorizer((caller, action, resource, name) -> authorized));
+    private EmbeddedChannel channel;
+
+    @BeforeEach
+    void connect() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(1)));
+        var self = new ReplicaId(1);
+        var leadership = new LeadershipTracker(self);
+        leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 1, Optional.of(self)));
+        leadership.onApplied(leader.raft.entries());
+        var loader =
+                new BatchLoader(leader.state, leader.messageLog, name -> Runnable::run, () -> -1, timers::nanoTime);
+        var reader = new RecordReadService(
+                leader.queues, loader, access, leadership, () -> CompletableFuture.completedFuture(0L), timers);
+        var reads = new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), leadership);
+        var handlers = new KafkaHandlerTable();
+        handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());
+        handlers.add(OffsetFetch.API, new GroupOffsetHandler(rejectingCoordinator(), reads.metadata())::fetch);
+        var metrics = new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime);
+        var protocol = new KafkaProtocol(
+                handlers, Optional::empty, any -> Optional.empty(), Runnable::run, timers, Duration.ofDays(1), metrics);
+        channel = new EmbeddedChannel(
+                protocol.handler(ClientConnection.forForwardedClient(limits, "client:1"), Optional.empty()));
+    }
+
+    @AfterEach
+    void disconnectReleasesAllMemory() {
+        channel.finishAndReleaseAll();
+        assertThat(sessionMemory.usedBytes()).isZero();
+    }
+
+    @Test
+    void handOverIsRetriableButAMissingPermissionIsNot() {
+        mode = BackupState.Mode.HANDING_OVER;
+        sendFetch(1);
+        assertThat(List.of(fetchError(), offsetFetchError("g"), offsetFetchError("admitted")))
+                .containsExactly(Errors.KAFKA_STORAGE_ERROR, Errors.NOT_COORDINATOR, Errors.NOT_COORDINATOR);
+        authorized = false;
+        sendFetch(1);
+        assertThat(fetchError()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+        assertThat(offsetFetchError("g")).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void waitingFetchOfManyPartitionsHoldsSessionMemoryInsteadOfResponseMemory() {
+        sendFetch(300);
+        assertThat(limits.responseBudget().usedBytes()).isZero();
+        assertThat(sessionMemory.usedBytes()).isGreaterThanOrEqualTo(300 * 256);
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(fetchError()).isEqualTo(Errors.NONE);
+        assertThat(sessionMemory.usedBytes()).isZero();
+
+        sessionMemory.forceReserve(sessionMemory.capacityBytes() / 2);
+        sendFetch(300);
+        sessionMemory.release(sessionMemory.capacityBytes() / 2);
+        assertThat(fetchError()).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
+
+        sendFetch(300); // Still waits at the disconnect.
+    }
+
+    /** The group "admitted" has passed its check just before the fence closed, so only its topic is rejected. */
+    @SuppressWarnings("unchecked")
+    private GroupCoordinatorApi rejectingCoordinator() {
+        return (GroupCoordinatorApi) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {GroupCoordinatorApi.class}, (proxy, method, args) -> {
+                    BrokerError error = access.revokedPermission((CallContext) args[0], "t", "g")
+                            .orElseThrow();
+                    var completion = (GroupCompletion<Offsets>) args[3];
+                    if (args[1].equals("admitted")) {
+                        completion.complete(new Offsets(Map.of(), Map.of("t", error)));
+                    } else {
+                        completion.reject(error);
+                    }
+                    return null;
+                });
+    }
+
+    private Errors offsetFetchError(String group) {
+        send(new OffsetFetchRequestData().setGroupId(group), OFFSET_FETCH_VERSION);
+        return Errors.forCode(new OffsetFetchResponseData(receive(), OFFSET_FETCH_VERSION).errorCode());
+    }
+
+    private void sendFetch(int partitionCount) {
+        var topic = new FetchRequestData.FetchTopic()
+                .setTopic("t")
+                .setPartitions(Collections.nCopies(partitionCount, new FetchRequestData.FetchPartition()));
+        send(new FetchRequestData().setMinBytes(1).setMaxWaitMs(1000).setTopics(List.of(topic)), FETCH_VERSION);
+    }
+
+    private Errors fetchError() {
+        var response = new FetchResponseData(receive(), FETCH_VERSION);
+        return Errors.forCode(response.responses().get(0).partitions().get(0).errorCode());
+    }
+
+    private void send(ApiMessage request, int version) {
+        channel.writeInbound(Unpooled.wrappedBuffer(KafkaTestClient.frame(request, version, 1, "client")));
+    }
+
+    private ByteBufferAccessor receive() {
+        channel.runPendingTasks();
+        ByteBuf frame = channel.readOutbound();
+        byte[] body = ByteBufUtil.getBytes(frame.skipBytes(2 * Integer.BYTES));
+        frame.release();
+        return new ByteBufferAccessor(ByteBuffer.wrap(body));
+    }
+}
