@@ -19,9 +19,9 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Keeps the file format in step with the CLI's options and with its reference page. */
 final class ConfigSchemaTest {
 
-    /** Options that control how a command runs, and are not stored. */
+    /** Options that control how a command runs, or that change state which only the broker sets. */
     private static final List<String> NON_SETTING_OPTIONS =
-            List.of("help", "version", "if-not-exists", "immediately", "at-once", "yes");
+            List.of("help", "version", "if-not-exists", "immediately", "at-once", "yes", "unpin");
 
     private static Set<String> optionsOfCreateAndAlter(String command) {
         Set<String> names = new TreeSet<>();
