@@ -114,7 +114,10 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     ColumnLayout.SPARSE.withHideOrder(4))
             .columnAndJson("TYPE", "type", Row::type)
             .json("pinned", row -> row.topic.settings().getPinned())
-            .column("PINNED", row -> row.topic.settings().getPinned() ? "yes" : "", ColumnLayout.SPARSE)
+            .column(
+                    "PINNED",
+                    row -> row.topic.settings().getPinned() ? "yes" : "",
+                    ColumnLayout.SPARSE.withHideOrder(4))
             .json("ttlMillis", row -> row.millisIfSet(TopicInfo::getTtlMillis))
             .column(
                     "TTL",
