@@ -45,9 +45,6 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     /** Kafka's tools would read offsets from this topic. For the other protocols, it is an ordinary name. */
     private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
-    private static final BrokerError RESERVED_TOPIC =
-            new BrokerError(ErrorCode.ILLEGAL_TOPIC, "topic " + OFFSETS_TOPIC + " is reserved for the system");
-
     /**
      * @param ownGroup describes this broker group
      * @param groupUuid returns the UUID of {@code ownGroup} cheaply
@@ -190,6 +187,10 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         return new Description(cluster(confirmation), described.toList());
     }
 
+    private static BrokerError reserved(String topic) {
+        return new BrokerError(ErrorCode.ILLEGAL_TOPIC, "topic " + topic + " is reserved for the system");
+    }
+
     private static BrokerError unconfirmed() {
         return new BrokerError(
                 ErrorCode.HA_NOT_AVAILABLE, "the leader has not confirmed whether the topic exists; try again");
@@ -220,7 +221,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     /** Returns why the caller cannot use a topic of this name, whether or not it exists. */
     private Optional<BrokerError> rejection(Caller caller, String name) {
         if (name.equals(OFFSETS_TOPIC)) {
-            return Optional.of(RESERVED_TOPIC);
+            return Optional.of(reserved(name));
         }
         return ResourceNames.topicNameError(name)
                 .map(problem -> new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem))
@@ -265,7 +266,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     @Override
     public Optional<BrokerError> ensurePinned(Caller caller, String name) {
         if (name.equals(OFFSETS_TOPIC)) {
-            return Optional.of(RESERVED_TOPIC);
+            return Optional.of(reserved(name));
         }
         Optional<TopicView> topic = topics.topic(name);
         if (topic.isEmpty()
