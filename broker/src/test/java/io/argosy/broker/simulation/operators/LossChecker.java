@@ -109,7 +109,7 @@ final class LossChecker {
         }
         // A reset can end a timeline between two entries of the same millisecond.
         if (message.millis() == restoreTimeMillis
-                && message.index() > store.uploadedIndexOfTimeline(printed.getTimeline())) {
+                && message.index() > store.uploadedIndexOfTimelineAt(restoreTimeMillis)) {
             return Optional.of(Outcome.LOST_WITHOUT_UPLOAD);
         }
         // A copy does not stop the uploads, so it may lack those that arrive while the command runs.

@@ -80,6 +80,9 @@ class OperatorSeedsTest {
     void restoreToTheLastMillisecondBeforeAResetNamesItsLastEntry() {
         assertThat(runWithoutViolation(81_323_738).describe())
                 .containsSubsequence("in entry 15", "runs RESET", "(entry 14); everything later is discarded");
+        assertThat(runWithoutViolation(94_195_347).describe())
+                .containsSubsequence(
+                        "in entry 23", "runs RESET", "as a salvage", "(entry 21); everything later is discarded");
     }
 
     @Test
