@@ -210,7 +210,11 @@ public final class LeaderWiring {
                         ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
-                        new QueueReader(dependencies.log, state.topics(), state.savedMessages()),
+                        new QueueReader(
+                                dependencies.log,
+                                state.topics(),
+                                state.savedMessages(),
+                                Math.max(QueueReader.RECORD_CACHE_BYTES_MIN, dependencies.memory.cacheBytes())),
                         dependencies.executors.newEventLoop("consume")));
         remotingGroupCoordinator = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
         service.setReadViaRemotingPredicate(remotingGroupCoordinator::isConsuming);

@@ -84,6 +84,11 @@ public final class LeaderMemoryBudget {
         return maxBytes;
     }
 
+    /** Returns the heap for caching decompressed batches, which comes on top of {@link #maxBytes}. */
+    public long cacheBytes() {
+        return maxBytes / 4;
+    }
+
     public Account accountFor(Category use) {
         return Objects.requireNonNull(accounts.get(use));
     }

@@ -65,7 +65,7 @@ public final class RecordBatchExpander {
         this.timestampMillis = command.timestampMillis();
         this.queueId = command.queueId();
         this.count = command.batch().count();
-        RecordCursor cursor = command.batch().cursor();
+        RecordCursor cursor = command.batch().cursorWithoutSpareMemory();
         for (int index = 0; index < count; index += RECORDS_PER_BOOKMARK) {
             bookmarks.add(advance(cursor, index - 1).fork());
         }

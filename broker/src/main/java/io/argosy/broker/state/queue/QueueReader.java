@@ -13,7 +13,6 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatch;
-import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,10 +43,11 @@ public final class QueueReader {
     private static final long BODY_CACHE_BYTES_MAX = 4 << 20;
     private static final long READ_BYTES_MAX = 8 << 20;
 
-    private static final long RECORD_CACHE_BYTES_MAX = 3L * RecordBatch.DECOMPRESSED_BYTES_MAX;
-
     /** The estimated heap overhead of each cached value. */
     private static final int CACHE_OVERHEAD_BYTES = 256;
+
+    /** The size of a cache that holds the largest Kafka batch. */
+    public static final long RECORD_CACHE_BYTES_MIN = RecordBatch.DECOMPRESSED_BYTES_MAX + (1 << 20);
 
     private final MessageLog log;
     private final TopicTable topics;
@@ -61,18 +61,22 @@ public final class QueueReader {
             new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + CACHE_OVERHEAD_BYTES);
     private final LogIndexLruCache<ByteBuffer> bodyCache =
             new LogIndexLruCache<>(BODY_CACHE_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
-    private final LogIndexLruCache<CachedRecords> recordCache =
-            new LogIndexLruCache<>(RECORD_CACHE_BYTES_MAX, CachedRecords::sizeBytes);
+    private final LogIndexLruCache<RecordBatchExpander> recordCache;
 
-    /** A partly read Kafka batch. The reference is soft, because a few such batches are much for a small heap. */
-    private record CachedRecords(SoftReference<RecordBatchExpander> expander, int sizeBytes) {}
+    /** Creates a reader for occasional lookups, which caches only small Kafka batches. */
+    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable savedMessages) {
+        this(log, topics, savedMessages, BODY_CACHE_BYTES_MAX);
+    }
 
     /**
      * Creates a reader of the given log.
      *
      * @param topics provides the topic names for messages from stored batches, which contain only a topic id
+     * @param recordCacheBytes the heap for partly read Kafka batches, which are cached after decompression
      */
-    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable savedMessages) {
+    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable savedMessages, long recordCacheBytes) {
+        this.recordCache =
+                new LogIndexLruCache<>(recordCacheBytes, records -> records.sizeBytes() + 4 * CACHE_OVERHEAD_BYTES);
         this.log = log;
         this.savedMessages = savedMessages;
         this.topics = topics;
@@ -128,7 +132,7 @@ public final class QueueReader {
         CompletableFuture<List<StoredMessages>> continueRead(List<LogEntry> fetched) {
             while (nextIndex < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange range = ranges.get(nextIndex);
-                Optional<RecordBatchExpander> records = cachedRecords(range);
+                Optional<RecordBatchExpander> records = recordCache.get(range.logIndex());
                 if (records.isPresent()) {
                     collectRecords(range, records.get(), 0);
                     nextIndex++;
@@ -207,10 +211,6 @@ public final class QueueReader {
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private Optional<RecordBatchExpander> cachedRecords(ConsecutiveMessageRange range) {
-            return recordCache.get(range.logIndex()).map(cached -> cached.expander.get());
-        }
-
         /** Collects nothing if the topic was deleted permanently. */
         private void collectRecords(ConsecutiveMessageRange range, RecordBatchExpander records, int firstOrdinal) {
             topics.topicIncludingDeleted(topicId)
@@ -225,11 +225,7 @@ public final class QueueReader {
             collectRecords(range, records, entry.firstOrdinal());
             // The cache holds one batch per log entry. Batches that share an entry are small.
             if (messages.size() - countBefore < records.count() && !range.isMultiQueue()) {
-                recordCache.remove(range.logIndex()); // Its reference may have been cleared.
-                recordCache.put(
-                        range.logIndex(),
-                        new CachedRecords(
-                                new SoftReference<>(records), records.sizeBytes() + 4 * CACHE_OVERHEAD_BYTES));
+                recordCache.put(range.logIndex(), records);
             }
         }
 

@@ -118,8 +118,24 @@ public final class RecordBatch {
         return cursor(new DecompressionBuffer(DECOMPRESSED_BYTES_MAX));
     }
 
+    /** Like {@link #cursor()}, for a caller that keeps the cursor. A decoder can reserve many times the size of its output. */
+    public RecordCursor cursorWithoutSpareMemory() {
+        ByteBuffer records = decompress(new DecompressionBuffer(DECOMPRESSED_BYTES_MAX));
+        return cursorOver(
+                records.limit() == records.capacity()
+                        ? records
+                        : ByteBuffer.allocate(records.limit()).put(records).flip());
+    }
+
     RecordCursor cursor(DecompressionBuffer buffer) {
-        ByteBuffer records = codec().decompress(bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES), buffer);
+        return cursorOver(decompress(buffer));
+    }
+
+    private ByteBuffer decompress(DecompressionBuffer buffer) {
+        return codec().decompress(bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES), buffer);
+    }
+
+    private RecordCursor cursorOver(ByteBuffer records) {
         return new RecordCursor(records, count(), bytes.getLong(BASE_TIMESTAMP_POSITION));
     }
 }

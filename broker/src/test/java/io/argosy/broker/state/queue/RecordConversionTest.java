@@ -23,6 +23,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.records.RecordCodec;
+import io.argosy.broker.state.records.RecordCursor;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Encoding;
@@ -40,6 +41,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.common.record.TimestampType;
@@ -182,7 +185,8 @@ class RecordConversionTest {
     @Test
     void largestBatchIsLoadedOnceForManySmallReads() throws IOException {
         long index = leader.commit(command(0, numbered(0xffff).codec(RecordCodec.ZSTD)));
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages());
+        QueueReader reader = new QueueReader(
+                leader.messageLog, leader.topics, leader.state.savedMessages(), QueueReader.RECORD_CACHE_BYTES_MIN);
 
         for (int offset : List.of(0, 32, 127, 128, 40_000, 255, 0xffff - 32)) {
             List<StoredMessage> messages = reader.read(
@@ -195,6 +199,26 @@ class RecordConversionTest {
             }
             leader.raft.trim(index); // Only the reader's cache has the batch now.
         }
+    }
+
+    @Test
+    @SuppressWarnings("ByteBufferBackingArray") // The size of that array is under test.
+    void partlyReadBatchesStayWithinTheCacheLimit() {
+        TestRecordBatch batch = TestRecordBatch.of("a", "x".repeat(10_000)).codec(RecordCodec.LZ4);
+        leader.commit(command(0, batch));
+        long index = leader.commit(command(1, batch));
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages(), 15_000);
+        IntFunction<CompletableFuture<List<StoredMessage>>> read =
+                queue -> reader.read(TOPIC_ID, queue, leader.queues.locate(TOPIC_ID, queue, 0, 1), 1);
+        read.apply(0).join();
+        read.apply(1).join();
+        leader.raft.trim(index);
+
+        assertThat(read.apply(0)).isCompletedExceptionally();
+        assertThat(read.apply(1).join()).hasSize(1);
+        RecordCursor kept = batch.build().cursorWithoutSpareMemory();
+        kept.next();
+        assertThat(kept.encodedHeaders().array()).hasSize(kept.recordsBytes());
     }
 
     @Test
