@@ -279,7 +279,8 @@ final class KafkaFetchTest {
                 group.transferLeadership(first % 3 + 1);
                 assertThat(errorOf(partitions(client.receive()).get(0))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
 
-                // That response names the leader only if the election was fast. A follower's always does.
+                // The waiting fetch can end before the election does, so its response may lack the new leader.
+                // Later requests reach a follower that knows the new leader.
                 assertNamesLeader(
                         client.call(fetch("moved", id, from(0, 0)), 17), Errors.NOT_LEADER_OR_FOLLOWER, successor);
                 assertNamesLeader(

@@ -249,9 +249,10 @@ final class RecordFetch {
         readQueues();
     }
 
-    /** What follows the read of one queue. */
+    /** The action that the fetch takes after it has tried to read one queue. */
     private enum Next {
         CONTINUE,
+        /** Continues with the next queue in a new task, so that other fetches get the thread. */
         YIELD,
         REPEAT_ON_DISK_THREAD,
         RESPONSE_FULL,

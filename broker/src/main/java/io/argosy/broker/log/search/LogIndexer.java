@@ -38,7 +38,7 @@ public final class LogIndexer implements AutoCloseable {
     static final long RANGE_BYTES = 8 << 20;
 
     /** Ends a range early, because a few compressed Kafka batches can hold millions of keys. */
-    private static final int RANGE_HASHES_MAX = 900_000;
+    static final int RANGE_HASHES_MAX = 900_000;
 
     /** The sleep when there are no new entries, and after indexing entries that were read from disk. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

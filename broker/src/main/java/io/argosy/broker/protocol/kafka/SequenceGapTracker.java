@@ -16,7 +16,11 @@ import java.util.Set;
 final class SequenceGapTracker {
     private static final int GAPS_MAX = 1 << 15;
 
-    /** It holds a hash of the user and topic, because a client can send very long names. A collision causes one retry. */
+    /**
+     * Identifies a batch of one producer.
+     *
+     * @param nameHash a hash of the user and topic names, which can be very long. A collision only causes one more retry
+     */
     private record Position(int nameHash, int queueId, long producerId, short epoch, int sequence) {}
 
     /** The batches that directly follow a temporarily rejected one, oldest first. */

@@ -261,10 +261,11 @@ public final class MessageEntry {
         return switch (format) {
             // A redriven message stays in its command, which names the only consumer group that may receive it.
             case INDIVIDUAL -> targetGroup().isPresent() ? command : slicePublishBatch(range);
-            case COMPACT ->
-                asCompactBatch().count() == range.count()
-                        ? command
-                        : expand(range, topic, sizeBytes()).orElse(command);
+            case COMPACT -> {
+                MessagePayload part =
+                        asCompactBatch().count() == range.count() ? command : expand(range, topic, sizeBytes());
+                yield part.sizeBytes() < sizeBytes() ? part : command;
+            }
             case RECORDS -> command; // Kafka consumers receive the bytes that the producer sent.
             case LOST -> command;
         };
@@ -282,7 +283,7 @@ public final class MessageEntry {
             case COMPACT -> {
                 CompactBatch batch = asCompactBatch();
                 if (batch.hasMessageGroups()) {
-                    yield of(expand(range, topic, Integer.MAX_VALUE).orElseThrow());
+                    yield of(expand(range, topic, Integer.MAX_VALUE));
                 }
                 if (kind != Kind.PUBLISH_COMPACT) {
                     yield of(new MessagePayload(batch.withoutDueTimes(), firstOrdinal()));
@@ -290,7 +291,7 @@ public final class MessageEntry {
                 // A response that shared the bytes of a larger entry would hold more memory than it has reserved.
                 yield source != null ? this : of(command.copy());
             }
-            case RECORDS -> of(expandRecords(range, topic));
+            case RECORDS -> of(expand(range, topic, EXPANDED_RECORDS_BYTES));
             case LOST -> this;
         };
     }
@@ -381,51 +382,36 @@ public final class MessageEntry {
         return PublishRecords.decode(command.bytes());
     }
 
-    private MessagePayload expandRecords(ConsecutiveMessageRange range, String topic) {
-        IntFunction<ByteBuffer> byOrdinal = messages(topic);
-        List<ByteBuffer> messages = new ArrayList<>();
-        int bytes = 0;
-        while (messages.size() < range.count() && bytes < EXPANDED_RECORDS_BYTES) {
-            ByteBuffer message = byOrdinal.apply(range.firstOrdinal() + messages.size());
-            messages.add(message);
-            bytes += message.remaining();
-        }
-        PublishRecords records = asRecords();
-        var builder = new PublishBatch.Builder(
-                records.topicId(),
-                records.queueId(),
-                records.timestampMillis(),
-                ClientHash.NONE,
-                messages.size(),
-                bytes);
-        messages.forEach(message -> builder.add(message, 0, message.remaining(), 0));
-        return new MessagePayload(builder.build().encode(), range.firstOrdinal());
-    }
-
     private MessagePayload slicePublishBatch(ConsecutiveMessageRange range) {
         PublishBatch part = asPublishBatch().slice(range.firstOrdinal() - firstOrdinal(), range.count());
         return new MessagePayload(part.encode(), range.firstOrdinal());
     }
 
-    /** Converts a range of a compact batch to individual messages; empty if their size reaches the limit. */
-    private Optional<MessagePayload> expand(ConsecutiveMessageRange range, String topic, int bytesLimit) {
+    /** Converts a range of a compact or Kafka batch to individual messages. Stops once their size reaches the limit. */
+    private MessagePayload expand(ConsecutiveMessageRange range, String topic, int bytesLimit) {
         IntFunction<ByteBuffer> byOrdinal = messages(topic);
-        ByteBuffer[] messages = new ByteBuffer[range.count()];
-        int first = range.firstOrdinal();
+        List<ByteBuffer> messages = new ArrayList<>();
         int bytes = 0;
-        for (int i = 0; i < messages.length; i++) {
-            messages[i] = byOrdinal.apply(first + i);
-            bytes += messages[i].remaining();
-            if (PublishBatch.overheadBytes(messages.length) + bytes >= bytesLimit) {
-                return Optional.empty();
-            }
+        while (messages.size() < range.count() && bytes < bytesLimit) {
+            ByteBuffer message = byOrdinal.apply(range.firstOrdinal() + messages.size());
+            messages.add(message);
+            bytes += message.remaining();
+        }
+        PublishBatch.Builder builder = newPublishBatch(messages.size(), bytes);
+        for (int i = 0; i < messages.size(); i++) {
+            builder.add(messages.get(i), 0, messages.get(i).remaining(), range.tagHash(i));
+        }
+        return new MessagePayload(builder.build().encode(), range.firstOrdinal());
+    }
+
+    private PublishBatch.Builder newPublishBatch(int count, int bytes) {
+        if (format == Format.RECORDS) {
+            PublishRecords records = asRecords();
+            return new PublishBatch.Builder(
+                    records.topicId(), records.queueId(), records.timestampMillis(), ClientHash.NONE, count, bytes);
         }
         CompactBatch batch = asCompactBatch();
-        var builder = new PublishBatch.Builder(
-                batch.topicId(), batch.queueId(), batch.timestampMillis(), ClientHash.NONE, messages.length, bytes);
-        for (int i = 0; i < messages.length; i++) {
-            builder.add(messages[i], 0, messages[i].remaining(), range.tagHash(i));
-        }
-        return Optional.of(new MessagePayload(builder.build().encode(), first));
+        return new PublishBatch.Builder(
+                batch.topicId(), batch.queueId(), batch.timestampMillis(), ClientHash.NONE, count, bytes);
     }
 }

@@ -691,7 +691,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return base;
     }
 
-    /** Store times never decrease, so this leaves all ranges of a queue without record batches unchanged. */
+    /**
+     * Tracks the queue's highest record time, and stores it in the range unless the range's store time implies it. Queues
+     * without record batches need the tracking too: their first batch can be older than the messages before it.
+     */
     private byte[] addRecordTimes(TopicView topic, int queueId, byte[] range, long storeMillis, long batchTimeMillis) {
         TopicOffsets cache = offsetsOf(topic);
         boolean isBatch = batchTimeMillis != NO_BATCH_TIME;

@@ -376,6 +376,22 @@ class MessageSearchTest {
     }
 
     @Test
+    void indexRangeEndsEarlyWhenItHasTooManyKeys() {
+        logBytesPerIndexPart = Long.MAX_VALUE;
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        send("orders", 0, "other");
+        TestRecordBatch keys = TestRecordBatch.of();
+        IntStream.range(0, LogIndexer.RANGE_HASHES_MAX / 100).forEach(i -> keys.add(1, new byte[] {'k'}, null));
+        var records = new PublishRecords(leader.nowMillis.get(), topicId("orders"), 0, 0, 1, keys.build());
+        long first = leader.commit(records);
+        IntStream.range(0, 100).forEach(i -> leader.commit(records));
+
+        await().untilAsserted(() -> assertThat(search().index().files().ranges().values())
+                .map(IndexedLogRange::toIndex)
+                .containsExactly(first + 99));
+    }
+
+    @Test
     void searchReadsLittleOfTheLog() {
         for (int i = 0; i < 2000; i++) {
             send("orders", i, "order-" + i);
