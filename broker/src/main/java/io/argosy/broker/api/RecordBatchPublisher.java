@@ -9,12 +9,8 @@ import java.nio.ByteBuffer;
  * auto-created.
  */
 public interface RecordBatchPublisher {
-    /**
-     * Starts publishing the batches of one request.
-     *
-     * @param decompressedBytesAllowed how much the caller's rate limit lets this request decompress
-     */
-    Writer openWriter(Caller caller, long decompressedBytesAllowed);
+    /** Starts publishing the batches of one request. */
+    Writer openWriter(Caller caller);
 
     /** @param minOffset the offset of the queue's oldest retained message */
     record Result(RecordBatchOutcome outcome, long minOffset) {}

@@ -45,8 +45,8 @@ public record RecordBatchProposer(
     private static final long DECOMPRESSED_REQUEST_BYTES_MAX = 64 << 20;
 
     @Override
-    public Writer openWriter(Caller caller, long decompressedBytesAllowed) {
-        return new RequestWriter(caller, Math.min(decompressedBytesAllowed, DECOMPRESSED_REQUEST_BYTES_MAX));
+    public Writer openWriter(Caller caller) {
+        return new RequestWriter(caller);
     }
 
     private record Waiter(int queueId, Completion<Result> completion) {}
@@ -65,11 +65,11 @@ public record RecordBatchProposer(
         private final List<Waiter> waiters = new ArrayList<>();
         private long bufferedBytes;
 
-        RequestWriter(Caller caller, long decompressedBytesMax) {
+        RequestWriter(Caller caller) {
             this.caller = caller;
             this.userHash = PublishRecords.hashOfUser(caller.identity().user());
-            this.validator =
-                    new RecordBatchValidator(REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis, decompressedBytesMax);
+            this.validator = new RecordBatchValidator(
+                    REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis, DECOMPRESSED_REQUEST_BYTES_MAX);
         }
 
         @Override
@@ -135,11 +135,6 @@ public record RecordBatchProposer(
             return new Outcome.Busy<>(disabled.get());
         }
         Outcome<TopicView> found = topics.resolveExisting(caller, name);
-        if (found instanceof Outcome.Rejected<TopicView> rejected
-                && proposer.fence().mode().isFenced()) {
-            // A hand-over can be canceled, and a producer discards a batch that gets a permanent error.
-            return new Outcome.Busy<>(rejected.reason().text());
-        }
         return found.then(topic -> MessageValidator.typeMismatch(TopicType.NORMAL, topic)
                 .<Outcome<TopicView>>map(Outcome.Rejected::new)
                 .orElse(found));

@@ -142,9 +142,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         Optional<ClusterMetadataApi.Leader> leader = rejections.stream().anyMatch(FetchHandler::namesLeader)
                 ? services.metadata().leader()
                 : Optional.empty();
-        CurrentLeader current = leader.map(
-                        found -> new CurrentLeader(found.node().id(), found.epoch()))
-                .orElse(null);
+        CurrentLeader current = CurrentLeader.of(leader);
         List<Fetch.AbortedTransaction> aborted = request.isolationLevel() == READ_COMMITTED ? List.of() : null;
         List<Fetch.ResponseTopic> topics = new ArrayList<>();
         Iterator<KafkaError> rejection = rejections.iterator();
@@ -191,11 +189,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             }
             topics.add(new Fetch.ResponseTopic(topic.topic(), topic.topicId(), partitions));
         }
-        List<Node> endpoints = leader.stream()
-                .map(ClusterMetadataApi.Leader::node)
-                .map(node -> new Node(node.id(), node.host(), node.port(), null))
-                .toList();
-        return new Fetch.Response(0, KafkaError.NONE, 0, topics, endpoints);
+        return new Fetch.Response(0, KafkaError.NONE, 0, topics, Node.endpointsOf(leader));
     }
 
     private static boolean namesLeader(KafkaError error) {

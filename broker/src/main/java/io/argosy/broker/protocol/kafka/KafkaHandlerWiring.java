@@ -52,8 +52,7 @@ public final class KafkaHandlerWiring {
         var reads = new ReadCall.Services(api.recordReader(), cluster, leadership);
         handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());
         handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(reads, request, call).start());
-        handlers.add(
-                Produce.API, new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers::nanoTime));
+        handlers.add(Produce.API, new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new SecureRandom()));
         return handlers;
     }

@@ -1,5 +1,8 @@
 package io.argosy.broker.protocol.kafka;
 
+import io.argosy.broker.api.ClusterMetadataApi.Leader;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A replica and its client address. */
@@ -7,4 +10,11 @@ record Node(
         int nodeId,
         String host,
         int port,
-        @Wire(nullSince = 0) @Nullable String rack) {}
+        @Wire(nullSince = 0) @Nullable String rack) {
+    /** Returns the addresses that a response needs for its {@link CurrentLeader}. */
+    static List<Node> endpointsOf(Optional<Leader> leader) {
+        return leader.map(Leader::node)
+                .map(node -> List.of(new Node(node.id(), node.host(), node.port(), null)))
+                .orElse(List.of());
+    }
+}

@@ -8,6 +8,7 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RecordBatchPublisher;
 import io.argosy.broker.api.RecordBatchPublisher.Result;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.server.listener.DecompressionRateLimiter;
@@ -17,8 +18,9 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +35,15 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     /** Only so many errors of a response have a text, so that a request for many partitions gets no huge response. */
     private static final int ERROR_TEXTS_MAX = 128;
 
+    private static final short ACKS_ALL = -1;
+
+    /** A response frees the request's memory, so a shorter timeout would let a client evade all back-pressure. */
+    private static final int TIMEOUT_MILLIS_MIN = 1000;
+
     private final RecordBatchPublisher publisher;
     private final ClusterMetadataApi metadata;
     private final LeadershipView leadership;
+    private final MonotonicScheduler timers;
     private final DecompressionRateLimiter decompressionLimiter;
     private final SequenceGapTracker gaps = new SequenceGapTracker();
 
@@ -43,19 +51,19 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             RecordBatchPublisher publisher,
             ClusterMetadataApi metadata,
             LeadershipView leadership,
-            LongSupplier nanoClock) {
+            MonotonicScheduler timers) {
         this.publisher = publisher;
         this.metadata = metadata;
         this.leadership = leadership;
-        this.decompressionLimiter = new DecompressionRateLimiter(nanoClock);
+        this.timers = timers;
+        this.decompressionLimiter = new DecompressionRateLimiter(timers::nanoTime);
     }
 
     @Override
     public void handle(Produce.Request request, KafkaCall<Produce.Response> call) {
         Operation operation = new Operation(request, call);
         if (operation.hasCompressedBatch) {
-            // A rejection would let the next request overtake this one, and would lose records with acks=0.
-            call.executeAfter(decompressionLimiter.delayNanos(operation.user, call.connection()), operation::publish);
+            call.execute(operation::publishWithinDecompressionRate);
         } else {
             operation.publish();
         }
@@ -75,6 +83,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
         private boolean hasCompressedBatch;
         private long batchBytes;
         private volatile boolean redirects;
+        private volatile MonotonicScheduler.Handle timeout = () -> {};
 
         Operation(Produce.Request request, KafkaCall<Produce.Response> call) {
             this.request = request;
@@ -93,12 +102,23 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             this.unfinished = new AtomicInteger(partitions.size() + 1);
         }
 
+        /** Waits, because a rejection would let the next request overtake this one, and would lose records with acks=0. */
+        void publishWithinDecompressionRate() {
+            long delayNanos = decompressionLimiter.delayNanos(user, call.connection());
+            if (delayNanos == 0) {
+                publish();
+            } else {
+                // Another connection of the user can exceed the rate again meanwhile.
+                call.executeAfter(delayNanos, this::publishWithinDecompressionRate);
+            }
+        }
+
         void publish() {
             if (call.version() < RECORD_BATCH_VERSION_MIN) {
                 failAll(
                         KafkaError.UNSUPPORTED_VERSION,
                         "the request version is too old; configure the client for Kafka 0.11 or later");
-            } else if (request.acks() < -1 || request.acks() > 1) {
+            } else if (request.acks() < ACKS_ALL || request.acks() > 1) {
                 failAll(KafkaError.INVALID_REQUIRED_ACKS, "acks must be 0, 1 or all");
             } else if (request.transactionalId() != null
                     && !request.transactionalId().isEmpty()) {
@@ -107,6 +127,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         "transactions are not supported; remove transactional.id");
             } else if (leadership.view().isLeader()) {
                 propose();
+                startTimeout();
             } else {
                 partitions.forEach(Partition::notLeader);
             }
@@ -119,8 +140,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
         }
 
         private void propose() {
-            RecordBatchPublisher.Writer writer = publisher.openWriter(
-                    call.context(), decompressionLimiter.allowedBytes(user, call.connection(), batchBytes));
+            RecordBatchPublisher.Writer writer = publisher.openWriter(call.context());
             Iterator<Partition> rest = partitions.iterator();
             for (Produce.RequestTopic topic : request.topicData()) {
                 Optional<BrokerError> pinError = metadata.ensurePinned(call.context(), topic.name());
@@ -144,10 +164,22 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     user, call.connection(), batchBytes, writer.decompressedBytes());
         }
 
+        /** As in Kafka, the timeout limits only the wait for replication that {@code acks=all} requests. */
+        private void startTimeout() {
+            if (request.acks() == ACKS_ALL && request.timeoutMs() > 0) {
+                timeout = timers.schedule(
+                        TimeUnit.MILLISECONDS.toNanos(Math.max(TIMEOUT_MILLIS_MIN, request.timeoutMs())),
+                        () -> failAll(
+                                KafkaError.REQUEST_TIMED_OUT,
+                                "the request timed out, and the batch may still be stored"));
+            }
+        }
+
         private void finishOne() {
             if (unfinished.decrementAndGet() > 0) {
                 return;
             }
+            timeout.cancel();
             if (request.acks() != 0) {
                 call.respond(response());
             } else if (errorCount.get() == 0) {
@@ -171,15 +203,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 }
                 topics.add(new Produce.ResponseTopic(topic.name(), results));
             }
-            return new Produce.Response(
-                    topics,
-                    0,
-                    leader.map(Leader::node)
-                            .map(node -> List.of(new Node(node.id(), node.host(), node.port(), null)))
-                            .orElse(List.of()));
+            return new Produce.Response(topics, 0, Node.endpointsOf(leader));
         }
 
-        /** One batch and its result. */
+        /** One batch and its result. A result that arrives after the timeout is ignored. */
         private final class Partition implements Completion<Result> {
             private final QueueName queue;
             private final ByteBuffer bytes;
@@ -187,10 +214,11 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             /** Not validated; null if the batch is truncated. */
             private final @Nullable RecordBatch header;
 
+            private final AtomicBoolean ended = new AtomicBoolean();
             private KafkaError error = KafkaError.NONE;
             private @Nullable String errorText;
-            private long baseOffset = -1;
-            private long minOffset = -1;
+            private volatile long baseOffset = -1;
+            private volatile long minOffset = -1;
 
             Partition(QueueName queue, ByteBuffer bytes) {
                 this.queue = queue;
@@ -256,6 +284,9 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             }
 
             private void end(KafkaError result, String reason) {
+                if (ended.getAndSet(true)) {
+                    return;
+                }
                 error = header != null && header.isIdempotent() ? gaps.errorFor(user, queue, header, result) : result;
                 if (error != KafkaError.NONE && errorCount.incrementAndGet() <= ERROR_TEXTS_MAX) {
                     errorText = reason;
@@ -265,12 +296,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             }
 
             private Produce.ResponsePartition response(Optional<Leader> leader) {
-                CurrentLeader hint = error == KafkaError.NOT_LEADER_OR_FOLLOWER && leader.isPresent()
-                        ? new CurrentLeader(
-                                leader.get().node().id(), leader.get().epoch())
-                        : null;
+                CurrentLeader hint = error == KafkaError.NOT_LEADER_OR_FOLLOWER ? CurrentLeader.of(leader) : null;
+                long offset = error == KafkaError.NONE ? baseOffset : -1;
                 return new Produce.ResponsePartition(
-                        queue.queueId(), error, baseOffset, -1, minOffset, List.of(), errorText, hint);
+                        queue.queueId(), error, offset, -1, minOffset, List.of(), errorText, hint);
             }
         }
     }

@@ -243,7 +243,7 @@ class RecordBatchProposerTest extends SendFixture {
     private RecordBatchPublisher.Writer request(RecordBatchPublisher publisher, TestRecordBatch... batches) {
         outcomes.clear();
         var caller = new CallContext("c", new AuthenticationResult(user, ""), "", "", "", "", "", 0, 0);
-        RecordBatchPublisher.Writer writer = publisher.openWriter(caller, Long.MAX_VALUE);
+        RecordBatchPublisher.Writer writer = publisher.openWriter(caller);
         for (int i = 0; i < batches.length; i++) {
             writer.publish(new QueueName(topic, i % 3), batches[i].bytes(), BatchWrites.completion(outcomes::add));
         }
@@ -255,6 +255,6 @@ class RecordBatchProposerTest extends SendFixture {
         return outcome instanceof Outcome.Done<Result> done
                 ? done.result().outcome().status() + " "
                         + done.result().outcome().baseOffset()
-                : outcome.error().orElseThrow().code().name();
+                : outcome.error().orElseThrow().retriableIfFenced().code().name();
     }
 }

@@ -48,7 +48,7 @@ public final class EmbeddedKafkaPort {
     }
 
     /** Simulated clients choose a replica themselves, and identify topics by name. */
-    static final class NoMetadata implements ClusterMetadataApi {
+    static class NoMetadata implements ClusterMetadataApi {
         @Override
         public CompletableFuture<Cluster> describeCluster() {
             throw new UnsupportedOperationException();

@@ -36,9 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -79,8 +76,7 @@ class ProduceHandlerTest {
         leader.commit(new CreateTopic(1, "t", 8, Duration.ofDays(30)));
         FakeCluster cluster = new FakeCluster();
         KafkaHandlerTable handlers = new KafkaHandlerTable();
-        handlers.add(
-                Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers::nanoTime));
+        handlers.add(Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new Random(1)));
         var protocol = new KafkaProtocol(
                 handlers, Optional::empty, any -> Optional.empty(), workers, timers, Duration.ofHours(1), cluster);
@@ -137,6 +133,29 @@ class ProduceHandlerTest {
         client = new KafkaTestClient(server.getPort());
         assertThat(Stream.of(2, 0, 1, 2).map(this::send))
                 .containsExactly("NOT_ENOUGH_REPLICAS", "offset 0", "offset 1", "offset 2");
+    }
+
+    @Test
+    void timeoutEndsOnlyTheWaitingBatchesOfAcksAllAndTheirRetryIsDeduplicated() throws Exception {
+        leader.raft.pauseCommits();
+        client.send(produce("t", sequenced(0), TestRecordBatch.of()).setTimeoutMs(5000), VERSION);
+        client.send(produce("t", sequenced(1)).setTimeoutMs(5001), VERSION);
+        client.send(produce("t", sequenced(2)).setTimeoutMs(5000).setAcks((short) 1), VERSION);
+        client.send(produce("t", sequenced(3)).setTimeoutMs(0), VERSION);
+        client.send(produce("t"), VERSION);
+        topicLookups.acquire(5);
+
+        timers.advance(Duration.ofSeconds(5));
+        leader.raft.resumeCommits();
+
+        assertThat(IntStream.range(0, 5).mapToObj(i -> describe(client.receive())))
+                .containsExactly("REQUEST_TIMED_OUT, INVALID_RECORD", "offset 1", "offset 2", "offset 3", "");
+        assertThat(send(0)).isEqualTo("offset 0");
+    }
+
+    @Test
+    void handOverIsRetriable() {
+        assertThat(send(produce("fenced", sequenced(0)))).isEqualTo("NOT_ENOUGH_REPLICAS");
     }
 
     @Test
@@ -321,7 +340,7 @@ class ProduceHandlerTest {
                 .collect(Collectors.joining(", "));
     }
 
-    private final class FakeCluster implements ClusterMetadataApi, LeadershipView, ProtocolMetrics {
+    private final class FakeCluster extends EmbeddedKafkaPort.NoMetadata implements LeadershipView, ProtocolMetrics {
         @Override
         public View view() {
             return new View(5, Optional.empty(), leads);
@@ -335,29 +354,11 @@ class ProduceHandlerTest {
         @Override
         public Optional<BrokerError> ensurePinned(Caller caller, String topic) {
             topicLookups.release();
-            return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, "spread"))
-                    .filter(any -> topic.equals("spread"));
-        }
-
-        @Override
-        public CompletableFuture<ClusterMetadataApi.Cluster> describeCluster() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public CompletableFuture<ClusterMetadataApi.Description> describeTopics(
-                Caller caller, ClusterMetadataApi.TopicQuery query, Executor executor) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Optional<UUID> topicUuid(String topic) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Optional<String> topicName(UUID uuid) {
-            throw new UnsupportedOperationException();
+            return switch (topic) {
+                case "spread" -> Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, "spread"));
+                case "fenced" -> Optional.of(BrokerError.fenced("handing over"));
+                default -> Optional.empty();
+            };
         }
 
         @Override
