@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.Uuid;
 
@@ -36,23 +37,51 @@ final class ApacheKafka implements AutoCloseable {
             group.initial.rebalance.delay.ms=0
             """;
 
+    private static final String SASL_SETTINGS = """
+            listeners=PLAINTEXT://127.0.0.1:%1$s,CONTROLLER://127.0.0.1:%2$s,SASL_PLAINTEXT://127.0.0.1:%4$s
+            listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT
+            authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+            super.users=User:ANONYMOUS;User:root
+            sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+            listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required %5$s;
+            listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+            listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+            """;
+
     private final int port = FreePort.address().getPort();
+    private final int saslPort = FreePort.address().getPort();
     private final Path directory;
     private final Path log;
     private final Process process;
 
-    private ApacheKafka(String name, String... settings) throws IOException {
+    private ApacheKafka(String name, List<String> users, String password, String... settings) throws IOException {
         directory = TestCluster.workPath(name);
         RunDirectoryCleaner.delete(directory);
         log = Files.createDirectories(TestCluster.homePath("chaos-tests/target/cluster-logs"))
                 .resolve(name + ".log");
+        String template = users.isEmpty() ? SETTINGS : SETTINGS + SASL_SETTINGS;
+        String plainUsers = users.stream()
+                .map(user -> "user_%s=\"%s\"".formatted(user, password))
+                .collect(Collectors.joining(" "));
         String file = Files.writeString(
                         Files.createDirectories(directory).resolve("server.properties"),
-                        SETTINGS.formatted(port, FreePort.address().getPort(), directory.resolve("data"))
+                        template.formatted(
+                                        port,
+                                        FreePort.address().getPort(),
+                                        directory.resolve("data"),
+                                        saslPort,
+                                        plainUsers)
                                 + String.join("\n", settings))
                 .toString();
-        Process format = launch(
-                "kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", file);
+        List<String> arguments = new ArrayList<>(List.of(
+                "kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", file));
+        for (String user : users) {
+            for (String mechanism : List.of("SCRAM-SHA-256", "SCRAM-SHA-512")) {
+                arguments.addAll(
+                        List.of("--add-scram", "%s=[name=%s,password=%s]".formatted(mechanism, user, password)));
+            }
+        }
+        Process format = launch(arguments.toArray(String[]::new));
         assertThat(format.onExit().join().exitValue())
                 .as("exit code; see %s", log)
                 .isZero();
@@ -65,9 +94,18 @@ final class ApacheKafka implements AutoCloseable {
      * @param settings further lines of {@code server.properties}
      */
     static ApacheKafka start(String name, String... settings) throws IOException {
-        ApacheKafka kafka = new ApacheKafka(name, settings);
+        return startWithUsers(name, List.of(), "", settings);
+    }
+
+    /** Also opens {@link #saslPort()}, which requires a login, and ACLs for all users except "root". */
+    static ApacheKafka startWithUsers(String name, List<String> users, String password, String... settings)
+            throws IOException {
+        ApacheKafka kafka = new ApacheKafka(name, users, password, settings);
         try {
-            PollingWaiter.await("the start of Kafka; see " + kafka.log, () -> TestCluster.isListening(kafka.port));
+            PollingWaiter.await(
+                    "the start of Kafka; see " + kafka.log,
+                    () -> TestCluster.isListening(kafka.port)
+                            && (users.isEmpty() || TestCluster.isListening(kafka.saslPort)));
         } catch (RuntimeException e) {
             kafka.close();
             throw e;
@@ -97,6 +135,10 @@ final class ApacheKafka implements AutoCloseable {
 
     int port() {
         return port;
+    }
+
+    int saslPort() {
+        return saslPort;
     }
 
     String bootstrapServers() {

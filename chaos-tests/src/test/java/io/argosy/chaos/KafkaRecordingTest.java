@@ -42,8 +42,9 @@ class KafkaRecordingTest {
                     });
         }
 
+        assertThat(advertised).isNotEmpty();
         assertThat(find("/([A-Z_]+ v\\d+): ", FRAMES.kafka().lines().toString()).map(label -> label.group(1)))
-                .containsExactlyInAnyOrderElementsOf(advertised);
+                .containsAll(advertised);
     }
 
     @Test
@@ -74,13 +75,29 @@ class KafkaRecordingTest {
         }
     }
 
+    @Test
+    void guidesShowTheDifferencesInAtMost500Words() throws IOException {
+        List<Difference> differences = new ArrayList<>();
+        for (Path suite : list(KafkaRecording.SUITES)) {
+            differences.addAll(Difference.read(suite));
+        }
+        DifferenceTable english = DifferenceTable.english("Kafka", differences);
+        DifferenceTable chinese = DifferenceTable.chinese("Kafka", differences);
+
+        english.assertShownIn("get-started/from-kafka.md");
+        chinese.assertShownIn("zh/get-started/from-kafka.md");
+        assertThat(chinese.markdown().lines())
+                .hasSameSizeAs(english.markdown().lines().toList());
+        assertThat(find("[^\\s|]+", english.markdown()).count()).as("words").isLessThanOrEqualTo(500);
+    }
+
     private static Stream<MatchResult> find(String regex, String text) {
         return Pattern.compile(regex).matcher(text).results();
     }
 
     private static List<Path> list(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.toList();
+            return files.sorted().toList();
         }
     }
 }

@@ -2,15 +2,12 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.server.config.ConfigDocsGenerator;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -79,38 +76,11 @@ class SideBySideFilesTest {
 
     @Test
     void englishGuideShowsTheDifferences() throws IOException {
-        assertGuideUpToDate(
-                "guides/migrate-from-rocketmq.md",
-                formatDifferencesTable(
-                        "| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::englishTableCells));
+        DifferenceTable.english("RocketMQ", Difference.all()).assertShownIn("guides/migrate-from-rocketmq.md");
     }
 
     @Test
     void chineseGuideShowsTheDifferences() throws IOException {
-        assertGuideUpToDate(
-                "zh/guides/migrate-from-rocketmq.md",
-                formatDifferencesTable("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chineseTableCells));
-    }
-
-    private static String formatDifferencesTable(
-            String header, String faultMark, Function<Difference, List<String>> language) throws IOException {
-        StringBuilder table = new StringBuilder(header).append("\n|---|---|---|\n");
-        for (Difference difference : Difference.all()) {
-            List<String> cells = language.apply(difference);
-            table.append("| %s | %s | %s%s |\n"
-                    .formatted(cells.get(0), cells.get(1), difference.knownBug() ? faultMark : "", cells.get(2)));
-        }
-        return table.toString();
-    }
-
-    private static void assertGuideUpToDate(String name, String table) throws IOException {
-        Path page = Path.of("../docs", name);
-        String expected = ConfigDocsGenerator.replaceMarkedSection(Files.readString(page), "differences", table);
-        if (Boolean.getBoolean("docs.rewrite")) {
-            Files.writeString(page, expected);
-        }
-        assertThat(Files.readString(page))
-                .as("%s is stale; run this test with -Ddocs.rewrite=true", page)
-                .isEqualTo(expected);
+        DifferenceTable.chinese("RocketMQ", Difference.all()).assertShownIn("zh/guides/migrate-from-rocketmq.md");
     }
 }

@@ -1,11 +1,26 @@
 package io.argosy.chaos.frames;
 
+import static io.argosy.chaos.frames.AdminRequests.ONE_DAY;
+import static io.argosy.chaos.frames.AdminRequests.configOf;
+import static io.argosy.chaos.frames.AdminRequests.configOfBroker;
+import static io.argosy.chaos.frames.AdminRequests.createPartitions;
+import static io.argosy.chaos.frames.AdminRequests.createTopics;
+import static io.argosy.chaos.frames.AdminRequests.deleteGroups;
+import static io.argosy.chaos.frames.AdminRequests.deleteOffset;
+import static io.argosy.chaos.frames.AdminRequests.deleteTopics;
+import static io.argosy.chaos.frames.AdminRequests.describeConfigs;
+import static io.argosy.chaos.frames.AdminRequests.describeGroups;
+import static io.argosy.chaos.frames.AdminRequests.describeLogDirs;
+import static io.argosy.chaos.frames.AdminRequests.newTopic;
+import static io.argosy.chaos.frames.AdminRequests.replaceConfigs;
+import static io.argosy.chaos.frames.AdminRequests.setConfigs;
 import static io.argosy.chaos.frames.Batches.batch;
 import static io.argosy.chaos.frames.Batches.fetched;
 import static io.argosy.chaos.frames.Batches.sequenced;
 import static io.argosy.chaos.frames.Requests.LATEST;
 import static io.argosy.chaos.frames.Requests.apiVersions;
 import static io.argosy.chaos.frames.Requests.at;
+import static io.argosy.chaos.frames.Requests.byApi;
 import static io.argosy.chaos.frames.Requests.commit;
 import static io.argosy.chaos.frames.Requests.committed;
 import static io.argosy.chaos.frames.Requests.fetch;
@@ -14,8 +29,12 @@ import static io.argosy.chaos.frames.Requests.fromOffset;
 import static io.argosy.chaos.frames.Requests.initProducerId;
 import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.metadata;
+import static io.argosy.chaos.frames.Requests.metadataById;
 import static io.argosy.chaos.frames.Requests.offset;
+import static io.argosy.chaos.frames.Requests.plainLogin;
 import static io.argosy.chaos.frames.Requests.produce;
+import static io.argosy.chaos.frames.Requests.saslHandshake;
+import static io.argosy.chaos.frames.Users.GUEST;
 
 import io.argosy.chaos.frames.Scenario.Topic;
 import java.nio.ByteBuffer;
@@ -23,12 +42,13 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopicCollection;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
@@ -115,7 +135,7 @@ final class ClusterScenarios {
     }
 
     private static FrameConnection negotiated(Scenario s) {
-        FrameConnection connection = s.connect("");
+        FrameConnection connection = s.connectAnonymously("");
         connection.send(apiVersions()).receive();
         return connection;
     }
@@ -133,12 +153,12 @@ final class ClusterScenarios {
                 "entries for a repeated name",
                 topics(s.call(metadata(topic.name(), topic.name()))).size());
         s.observe("unknown topic", s.describe(s.unknownTopic().name()));
-        s.observe("by ID", topics(s.call(byId(topic.id()))));
-        MetadataRequestData emptyName = byId(topic.id());
+        s.observe("by ID", topics(s.call(metadataById(topic.id()))));
+        MetadataRequestData emptyName = metadataById(topic.id());
         emptyName.topics().get(0).setName("");
         s.observe("by ID with an empty name", topics(s.call(emptyName)));
-        s.observe("unknown ID", topics(s.call(byId(new Uuid(7, 7)))));
-        s.observe("by ID in version 11", topics(s.call(byId(topic.id()), 11)));
+        s.observe("unknown ID", topics(s.call(metadataById(new Uuid(7, 7)))));
+        s.observe("by ID in version 11", topics(s.call(metadataById(topic.id()), 11)));
         s.observe(
                 "authorized operations",
                 topics(s.call(metadata(topic.name()).setIncludeTopicAuthorizedOperations(true)))
@@ -158,6 +178,29 @@ final class ClusterScenarios {
         s.observe("illegal name without creation", s.describe("a b"));
         s.ask("name with dots", produce(s.createTopic("shop.clicks.v1"), batch("a")));
         s.observe("offsets topic", topics(s.call(metadata("__consumer_offsets").setAllowAutoTopicCreation(true), 9)));
+    }
+
+    static void withoutAccessControl(Scenario s) {
+        Topic topic = s.topic();
+        ConfigResource config = configOf(topic.name());
+        String group = s.group();
+        s.given(commit(group, topic, offset(0)));
+        byApi(
+                        saslHandshake("PLAIN"),
+                        plainLogin(GUEST),
+                        createTopics(newTopic(s.unknownTopic().name())),
+                        describeConfigs(config),
+                        describeLogDirs(topic, 0),
+                        new ListGroupsRequestData(),
+                        describeGroups(group),
+                        replaceConfigs(config, ONE_DAY),
+                        setConfigs(config, ONE_DAY),
+                        createPartitions(3, topic.name()),
+                        deleteOffset(group, topic, 0),
+                        deleteGroups(group),
+                        deleteTopics(topic.name()))
+                .forEach((label, request) -> s.observe(label, s.errors(s.call(request))));
+        s.observe("broker settings", s.errors(s.call(describeConfigs(configOfBroker(s.nodeId())))));
     }
 
     static void description(Scenario s) {
@@ -228,7 +271,7 @@ final class ClusterScenarios {
         s.awaitResponse(committed(group, old), "committedOffset=-1");
         Topic topic = s.createTopic(old.name());
         s.observe("same ID", topic.id().equals(old.id()));
-        s.observe("metadata by old ID", topics(s.call(byId(old.id()))));
+        s.observe("metadata by old ID", topics(s.call(metadataById(old.id()))));
         s.ask("fetch by old ID", fetch(old, fromOffset(0)));
         s.observe("fetch at the old offset", s.call(fetch(topic, fromOffset(3)), 12));
         s.ask("committed", committed(group, topic));
@@ -236,11 +279,6 @@ final class ClusterScenarios {
         s.given(produce(topic, sequenced(1, 1, 0, "e")));
         s.given(commit(group, topic, offset(1)));
         s.ask("committed again", committed(group, topic));
-    }
-
-    private static MetadataRequestData byId(Uuid id) {
-        return metadata()
-                .setTopics(List.of(new MetadataRequestTopic().setName(null).setTopicId(id)));
     }
 
     private static MetadataResponseTopicCollection topics(Object response) {

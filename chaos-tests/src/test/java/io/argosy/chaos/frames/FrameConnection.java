@@ -62,8 +62,16 @@ final class FrameConnection implements AutoCloseable {
         if (!(request instanceof ProduceRequestData produce && produce.acks() == 0)) {
             inFlight.add(header);
         }
-        ByteBuffer bytes =
-                edit.apply(RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version));
+        return sendFrame(
+                edit.apply(RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version)));
+    }
+
+    /** Returns the bytes of the response, or {@link #CLOSED}. */
+    Object exchangeRawToken(String token) {
+        return sendFrame(ByteBuffer.wrap(Utils.utf8(token))).receive(bytes -> bytes);
+    }
+
+    private FrameConnection sendFrame(ByteBuffer bytes) {
         return write(ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
                 .putInt(bytes.remaining())
                 .put(bytes));

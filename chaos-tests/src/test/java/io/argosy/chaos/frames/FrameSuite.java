@@ -6,13 +6,16 @@ import static io.argosy.chaos.frames.Requests.initProducerId;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Runs the scenarios against a broker of one node on loopback. */
@@ -24,12 +27,20 @@ public final class FrameSuite {
     private static final int THREADS = 4;
 
     /** Each method of these classes that is not private is a scenario. */
-    private static final Map<String, Class<?>> SUBJECTS = Map.of(
+    private static final Map<String, Class<?>> OPEN_SUBJECTS = Map.of(
             "cluster", ClusterScenarios.class,
             "produce", ProduceScenarios.class,
             "fetch", FetchScenarios.class,
             "group", GroupScenarios.class,
             "offset", OffsetScenarios.class);
+
+    /** These run afterwards, with access control. */
+    private static final Map<String, Class<?>> SECURED_SUBJECTS = Map.of(
+            "topic", TopicScenarios.class,
+            "config", ConfigScenarios.class,
+            "groupAdmin", GroupAdminScenarios.class,
+            "sasl", SaslScenarios.class,
+            "permission", PermissionScenarios.class);
 
     private FrameSuite() {}
 
@@ -39,27 +50,45 @@ public final class FrameSuite {
     }
 
     public static Map<String, Method> scenarios() {
+        Map<String, Method> all = scenarios(OPEN_SUBJECTS);
+        all.putAll(scenarios(SECURED_SUBJECTS));
+        return all;
+    }
+
+    private static Map<String, Method> scenarios(Map<String, Class<?>> subjects) {
         Map<String, Method> scenarios = new TreeMap<>();
-        SUBJECTS.forEach((subject, type) -> Stream.of(type.getDeclaredMethods())
+        subjects.forEach((subject, type) -> Stream.of(type.getDeclaredMethods())
                 .filter(method -> !Modifier.isPrivate(method.getModifiers()))
                 .forEach(method -> scenarios.put(subject + '.' + method.getName(), method)));
         return scenarios;
     }
 
-    /** Returns the observations as lines of the form {@code scenario/label: value}. */
-    public static List<String> run(int port, Consumer<String> topicDeleter) {
-        try (Scenario startup = new Scenario("startup", port, topicDeleter)) {
+    /**
+     * Returns the observations as lines of the form {@code scenario/label: value}.
+     *
+     * @param accessControl grants the permissions of the {@link Users}, and returns a port that enforces them
+     */
+    public static List<String> run(int port, Consumer<String> topicDeleter, Callable<Integer> accessControl)
+            throws Exception {
+        try (Scenario startup = new Scenario("startup", port, false, topicDeleter)) {
             // Kafka sets up its coordinator and its producer IDs on first use.
             startup.awaitSuccess(findCoordinator(startup.group()));
             startup.awaitSuccess(committed(startup.group(), startup.topic()));
             startup.awaitSuccess(initProducerId());
         }
+        List<String> lines = new ArrayList<>(run(OPEN_SUBJECTS, name -> new Scenario(name, port, false, topicDeleter)));
+        int securedPort = accessControl.call();
+        lines.addAll(run(SECURED_SUBJECTS, name -> new Scenario(name, securedPort, true, topicDeleter)));
+        return lines;
+    }
+
+    private static List<String> run(Map<String, Class<?>> subjects, Function<String, Scenario> factory) {
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         try {
-            List<CompletableFuture<List<String>>> runs = scenarios().entrySet().stream()
+            List<CompletableFuture<List<String>>> runs = scenarios(subjects).entrySet().stream()
                     .filter(each -> isSelected(each.getKey()))
                     .map(each -> CompletableFuture.supplyAsync(
-                            () -> run(each.getValue(), new Scenario(each.getKey(), port, topicDeleter)), threads))
+                            () -> run(each.getValue(), factory.apply(each.getKey())), threads))
                     .toList();
             return runs.stream().flatMap(run -> run.join().stream()).toList();
         } finally {

@@ -62,7 +62,7 @@ final class GroupScenarios {
         Member a = first(s).stable();
         s.observe(
                 "unknown member",
-                a.peer("b").with(join -> join.setMemberId("stranger")).joinOnce(9));
+                a.peer("b").with(join -> join.setMemberId("unknown-member")).joinOnce(9));
         s.observe(
                 "other protocol type",
                 a.peer("b").with(join -> join.setProtocolType("connect")).joinOnce(9));

@@ -78,6 +78,10 @@ final class Member {
         return join.groupId();
     }
 
+    JoinGroupRequestData joinRequest() {
+        return join;
+    }
+
     /** Sends one JoinGroup request, and waits for its response. */
     JoinGroupResponseData joinOnce(int version) {
         connection.send(join, version);

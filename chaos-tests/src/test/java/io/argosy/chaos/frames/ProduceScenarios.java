@@ -75,7 +75,7 @@ final class ProduceScenarios {
     private static Object produceInRemovedVersion(Scenario s, Topic topic, int version) {
         int headerBytes = 10;
         int errorPosition = 18 + topic.name().length();
-        return s.connect("")
+        return s.connectAnonymously("")
                 .send(
                         produce(topic, MemoryRecords.withRecords((byte) 0, Compression.NONE, records("old"))),
                         3,

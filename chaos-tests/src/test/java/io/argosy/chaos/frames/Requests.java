@@ -1,8 +1,11 @@
 package io.argosy.chaos.frames;
 
 import io.argosy.chaos.frames.Scenario.Topic;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -22,8 +25,12 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.Utils;
 
 /** Builds valid requests, by default for partition 0. */
 final class Requests {
@@ -41,10 +48,13 @@ final class Requests {
     /** The highest version that the scenarios use. */
     static int highestVersion(ApiKeys api) {
         return switch (api) {
-            case DESCRIBE_CLUSTER, CONSUMER_GROUP_HEARTBEAT -> 1;
-            case API_VERSIONS, INIT_PRODUCER_ID, FIND_COORDINATOR, HEARTBEAT -> 4;
-            case SYNC_GROUP, LEAVE_GROUP -> 5;
-            case LIST_OFFSETS, OFFSET_FETCH -> 7;
+            case DESCRIBE_CLUSTER, CONSUMER_GROUP_HEARTBEAT, SASL_HANDSHAKE, INCREMENTAL_ALTER_CONFIGS -> 1;
+            case SASL_AUTHENTICATE, ALTER_CONFIGS, DELETE_GROUPS -> 2;
+            case CREATE_PARTITIONS -> 3;
+            case API_VERSIONS, INIT_PRODUCER_ID, FIND_COORDINATOR, HEARTBEAT, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
+            case SYNC_GROUP, LEAVE_GROUP, DESCRIBE_GROUPS, LIST_GROUPS -> 5;
+            case DELETE_TOPICS -> 6;
+            case LIST_OFFSETS, OFFSET_FETCH, CREATE_TOPICS -> 7;
             case OFFSET_COMMIT -> 8;
             case JOIN_GROUP -> 9;
             case PRODUCE -> 11;
@@ -52,6 +62,25 @@ final class Requests {
             case FETCH -> 17;
             default -> api.oldestVersion();
         };
+    }
+
+    /** Labels requests with the names of their APIs, and keeps their order. */
+    static Map<String, ApiMessage> byApi(ApiMessage... requests) {
+        Map<String, ApiMessage> labeled = new LinkedHashMap<>();
+        Stream.of(requests).forEach(request -> labeled.put(ApiKeys.forId(request.apiKey()).name, request));
+        return labeled;
+    }
+
+    static SaslHandshakeRequestData saslHandshake(String mechanism) {
+        return new SaslHandshakeRequestData().setMechanism(mechanism);
+    }
+
+    static SaslAuthenticateRequestData saslToken(String token) {
+        return new SaslAuthenticateRequestData().setAuthBytes(Utils.utf8(token));
+    }
+
+    static SaslAuthenticateRequestData plainLogin(String user) {
+        return saslToken("\0" + user + "\0" + Users.PASSWORD);
     }
 
     static ApiVersionsRequestData apiVersions() {
@@ -64,6 +93,11 @@ final class Requests {
                 .setTopics(Stream.of(topics)
                         .map(name -> new MetadataRequestTopic().setName(name))
                         .toList());
+    }
+
+    static MetadataRequestData metadataById(Uuid id) {
+        return metadata()
+                .setTopics(List.of(new MetadataRequestTopic().setName(null).setTopicId(id)));
     }
 
     static FindCoordinatorRequestData findCoordinator(String... keys) {

@@ -23,10 +23,10 @@ final class ResponseFormatter {
 
     /** Links of Kafka's collections, free text, and leader epochs, which have their own scenario. */
     private static final Set<String> IGNORED_FIELDS =
-            Set.of("next", "prev", "errorMessage", "batchIndexErrorMessage", "leaderEpoch");
+            Set.of("next", "prev", "errorMessage", "batchIndexErrorMessage", "documentation", "logDir", "leaderEpoch");
 
     private static final Set<String> NODE_FIELDS =
-            Set.of("nodeId", "brokerId", "leaderId", "controllerId", "replicaNodes", "isrNodes");
+            Set.of("nodeId", "brokerId", "leaderId", "controllerId", "replicaNodes", "isrNodes", "resourceName");
     private static final int PRINTED_BYTES_MAX = 40;
 
     private final Map<Object, String> aliases = new HashMap<>();
@@ -95,6 +95,7 @@ final class ResponseFormatter {
         }
         return switch (name) {
             case "errorCode" -> Errors.forCode(Short.parseShort(text)).name();
+            case "partitionSize", "totalBytes", "usableBytes" -> Long.parseLong(text) > 0 ? "SOME" : text;
             case "port" -> text.equals(String.valueOf(port)) ? "PORT" : text;
             case "producerId" -> text.startsWith("-") ? text : "ID";
             default -> value instanceof String ? formatText(text) : text;

@@ -3,7 +3,9 @@ package io.argosy.chaos.frames;
 import static io.argosy.chaos.frames.Requests.at;
 import static io.argosy.chaos.frames.Requests.listOffsets;
 import static io.argosy.chaos.frames.Requests.metadata;
+import static io.argosy.chaos.frames.Requests.plainLogin;
 import static io.argosy.chaos.frames.Requests.produce;
+import static io.argosy.chaos.frames.Requests.saslHandshake;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -27,8 +31,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 /** One run of a scenario: its connections, its own topics and consumer groups, and its observations. */
 final class Scenario implements AutoCloseable {
 
+    private static final Pattern ERROR = Pattern.compile("errorCode=\\w+");
+
     private final String name;
     private final int port;
+    private final boolean needsLogin;
+    private final int nodeId;
     private final Consumer<String> topicDeleter;
     private final ResponseFormatter formatter;
     private final List<FrameConnection> connections = new ArrayList<>();
@@ -41,23 +49,41 @@ final class Scenario implements AutoCloseable {
     /** The ID is zero if the topic was not created. */
     record Topic(String name, Uuid id) {}
 
-    Scenario(String name, int port, Consumer<String> topicDeleter) {
+    /** @param needsLogin whether connections log in, by default as the superuser */
+    Scenario(String name, int port, boolean needsLogin, Consumer<String> topicDeleter) {
         this.name = name;
         this.port = port;
+        this.needsLogin = needsLogin;
         this.topicDeleter = topicDeleter;
         PollingWaiter.await(
                 "a broker",
                 () -> !((MetadataResponseData) call(metadata())).brokers().isEmpty());
         MetadataResponseData cluster = (MetadataResponseData) call(metadata());
-        formatter = new ResponseFormatter(cluster.brokers().iterator().next().nodeId(), port);
+        nodeId = cluster.brokers().iterator().next().nodeId();
+        formatter = new ResponseFormatter(nodeId, port);
         alias(cluster.clusterId(), "CLUSTER");
     }
 
-    FrameConnection connect() {
-        return connect("frames");
+    int nodeId() {
+        return nodeId;
     }
 
-    FrameConnection connect(String clientId) {
+    FrameConnection connect() {
+        return needsLogin ? connectAs(Users.SUPERUSER) : connectAnonymously();
+    }
+
+    FrameConnection connectAs(String user) {
+        FrameConnection connection = connectAnonymously();
+        connection.send(saslHandshake("PLAIN")).receive();
+        assertThat(connection.send(plainLogin(user)).receive()).hasFieldOrPropertyWithValue("errorCode", (short) 0);
+        return connection;
+    }
+
+    FrameConnection connectAnonymously() {
+        return connectAnonymously("frames");
+    }
+
+    FrameConnection connectAnonymously(String clientId) {
         FrameConnection connection = new FrameConnection(port, clientId);
         connections.add(connection);
         return connection;
@@ -72,6 +98,30 @@ final class Scenario implements AutoCloseable {
         try (FrameConnection connection = connect()) {
             return connection.send(request, version).receive();
         }
+    }
+
+    Object callAs(String user, ApiMessage request) {
+        try (FrameConnection connection = connectAs(user)) {
+            return connection.send(request).receive();
+        }
+    }
+
+    String format(Object response) {
+        return formatter.format(response);
+    }
+
+    /** Reduces a response to its distinct errors. */
+    String errors(Object response) {
+        String text = format(response);
+        if (text.equals(FrameConnection.CLOSED)) {
+            return text;
+        }
+        return ERROR.matcher(text)
+                .results()
+                .map(MatchResult::group)
+                .distinct()
+                .reduce((a, b) -> a + ' ' + b)
+                .orElse("ok");
     }
 
     /** Sends a request and observes its response. */
@@ -91,7 +141,11 @@ final class Scenario implements AutoCloseable {
 
     /** Sends a request that must succeed. */
     void given(ApiMessage request) {
-        assertThat(formatter.format(call(request))).matches(Scenario::isSuccess, "success");
+        assertSuccess(call(request));
+    }
+
+    void assertSuccess(Object response) {
+        assertThat(format(response)).matches(Scenario::isSuccess, "success");
     }
 
     void awaitSuccess(ApiMessage request) {
@@ -119,16 +173,16 @@ final class Scenario implements AutoCloseable {
     }
 
     String group() {
-        return newName("GROUP");
+        return newName("", "GROUP");
     }
 
     Topic unknownTopic() {
-        return new Topic(newName("UNKNOWN"), Uuid.ZERO_UUID);
+        return new Topic(newName("", "UNKNOWN"), Uuid.ZERO_UUID);
     }
 
     /** Creates a topic with these batches in partition 0. */
     Topic topic(MemoryRecords... batches) {
-        Topic topic = createTopic(newName("TOPIC"));
+        Topic topic = createTopic(newName("", "TOPIC"));
         Stream.of(batches).forEach(batch -> given(produce(topic, batch)));
         return topic;
     }
@@ -143,6 +197,11 @@ final class Scenario implements AutoCloseable {
         return topic;
     }
 
+    /** Kafka's broker applies changes after it has responded, but in order, so a later topic shows that it has them. */
+    void awaitEarlierChanges() {
+        topic();
+    }
+
     MetadataResponseTopic describe(String topicName) {
         return ((MetadataResponseData) call(metadata(topicName))).topics().find(topicName);
     }
@@ -153,8 +212,8 @@ final class Scenario implements AutoCloseable {
         awaitResponse(listOffsets(topic, at(Requests.LATEST)), "UNKNOWN_TOPIC_OR_PARTITION");
     }
 
-    private String newName(String alias) {
-        String unique = name.replace('.', '-') + '-' + ++nameCount;
+    String newName(String prefix, String alias) {
+        String unique = prefix + name.replace('.', '-') + '-' + ++nameCount;
         alias(unique, alias);
         return unique;
     }
