@@ -4,6 +4,8 @@
 # All use the network of this machine, so that each address means the same inside and outside; Docker Desktop has a setting for that, "host
 # networking". The data is in volumes.
 #
+# Argosy and RocketMQ clients connect to 127.0.0.1:8081, and Kafka clients with bootstrap.servers=127.0.0.1:10911,127.0.0.1:10921,127.0.0.1:10931.
+#
 # Only clients on this machine get in. Others need ARGOSY_HOST=NAME, the name of this one, and ARGOSY_LISTEN=0.0.0.0. Then whoever reaches the
 # ports may do everything, until access control is on: docs/operate/authentication.md.
 name: argosy

@@ -537,6 +537,7 @@ print_connection_help() {
   echo "  $argosy consume hello --group me --count 1"
   echo "  $argosy cluster status"
   [ -z "$written" ] || printf "Its profile is '%s'. To connect without a profile:\n  %s\n" "$name" "$variables"
+  echo "Kafka clients connect with bootstrap.servers=$(for n in $(replicas); do echo "127.0.0.1:$(replica_port "$n")"; done | paste -sd ,)"
 }
 
 # Prints the replica numbers that the broker group has retired, separated by spaces, or nothing if it does not respond.
@@ -579,6 +580,17 @@ wait_for_route() {
       if [ -n "$own_namesrv" ] || raft status --timeout 2s >/dev/null 2>&1; then return 0; fi
     fi
     sleep 0.2
+  done
+}
+
+# wait_for_feature_level: a new broker group starts at level 1, and rejects newer features until its leader has raised the level.
+wait_for_feature_level() {
+  local n end=$((SECONDS + 10))
+  for n in $(replicas); do
+    while [ $SECONDS -lt $end ] &&
+      grep -Eq '^argosy_feature_level(\{[^}]*\})? 1(\.0)?$' <<<"$(http_get "$(ops_port_of "broker-$n")" /metrics)"; do
+      sleep 0.2
+    done
   done
 }
 
@@ -700,6 +712,7 @@ case $command in
       admin raft bootstrap --admin "127.0.0.1:$(($(replica_port 1) + 2))"
       rm -f "$dir/bootstrap-unfinished"
       wait_for_route
+      wait_for_feature_level
     fi
     members=''
     for name in $to_start; do

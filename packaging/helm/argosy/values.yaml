@@ -50,6 +50,7 @@ broker:
   #   shared            one Service for the broker group, inside Kubernetes
   #   HOST:PORT         one load balancer for the broker group
   #   HOST{slot}:PORT   one load balancer per replica; {slot} is the pod's ordinal plus one
+  # Kafka clients need an address per replica.
   address: pods
   # The Services that are created for an address of the form HOST:PORT.
   externalService:

@@ -51,9 +51,6 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     /** Shorter than in production, so that the backup has nearly everything when the developer stops the cluster. */
     private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(1);
 
-    /** The setting {@code client.kafka}, from the same variable as in a broker process. */
-    private static final boolean KAFKA = Boolean.parseBoolean(System.getenv("ARGOSY_CLIENT_KAFKA"));
-
     /** Determines the cluster's log segment size and election timeouts. */
     private enum Purpose {
         /**
@@ -289,7 +286,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             List.of(ports.namesrvAt(1)))
                     .withGroup(brokerGroupName(group))
                     .withTls(TLS_CONFIG)
-                    .withKafka(KAFKA)
+                    .withKafka(true)
                     .withBackup(BackupConfig.toDirectory(
                             secretFile.resolveSibling("backup"),
                             BACKUP_INTERVAL,
@@ -377,6 +374,14 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         return this;
     }
 
+    /**
+     * Returns whether the broker groups that this start has created are ready, which includes the highest feature
+     * level. An existing broker group can stay at a lower level, or run without one of its replicas.
+     */
+    public boolean areNewGroupsReady() {
+        return groups.stream().noneMatch(EmbeddedBrokerGroup::isNewAndNotReady);
+    }
+
     public DevPorts ports() {
         return ports;
     }
@@ -395,14 +400,14 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         return hosts.advertised(ports.namesrvAt(0)).toString();
     }
 
-    /** Returns {@code bootstrap.servers} for Kafka clients, if the cluster serves them. */
-    public Optional<String> kafkaBootstrapServers() {
-        if (!KAFKA || servingGroups().size() > 1) {
-            return Optional.empty();
-        }
-        return Optional.of(ports.addresses().values().stream()
+    /** Returns {@code bootstrap.servers} for Kafka clients: the replicas of all broker groups that were not removed. */
+    public String kafkaBootstrapServers() {
+        return IntStream.rangeClosed(1, groups.size())
+                .filter(group -> !groups.get(group - 1).isRemovedFromCluster())
+                .mapToObj(ports::ofGroup)
+                .flatMap(group -> group.addresses().values().stream())
                 .map(replica -> hosts.advertised(replica.client()).toString())
-                .collect(Collectors.joining(",")));
+                .collect(Collectors.joining(","));
     }
 
     public String advertisedHost() {

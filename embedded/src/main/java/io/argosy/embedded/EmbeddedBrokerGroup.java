@@ -43,6 +43,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
     private final FatalErrorHandler fatalErrors;
     private volatile Duration totalClockAdvance = Duration.ZERO;
     private volatile Optional<Throwable> firstFailure = Optional.empty();
+    private boolean isNew;
     private boolean closed;
 
     EmbeddedBrokerGroup(List<BrokerConfig> configs, HostPort nameServer, FatalErrorHandler fatalErrors) {
@@ -54,6 +55,8 @@ public final class EmbeddedBrokerGroup extends Replicas {
     /** Starts all replicas, and bootstraps their broker group if it is new. */
     synchronized void startAll() {
         configs.keySet().forEach(this::runReplica);
+        isNew = runningReplicasById.values().stream()
+                .allMatch(replica -> status(replica).groupUuid().isEmpty());
         EmbeddedGroupBootstrap.create(runningReplicasById.values().stream()
                 .map(replica -> replica.broker.node())
                 .toList());
@@ -206,17 +209,23 @@ public final class EmbeddedBrokerGroup extends Replicas {
      */
     synchronized void awaitReady() {
         leader();
-        ConditionPoller.pollUntilCheckPasses(() -> {
-            requireNoFailure();
-            return isRemovedFromCluster()
-                    ? Optional.empty()
-                    : ClusterReadiness.notReadyReason(
-                            runningReplicasById.values().stream()
-                                    .map(replica -> replica.broker.replicaState())
-                                    .toList(),
-                            nameServer,
-                            Feature.LEVEL_SUPPORTED);
-        });
+        ConditionPoller.pollUntilCheckPasses(this::notReadyReason);
+    }
+
+    synchronized boolean isNewAndNotReady() {
+        return isNew && notReadyReason().isPresent();
+    }
+
+    private Optional<String> notReadyReason() {
+        requireNoFailure();
+        return isRemovedFromCluster()
+                ? Optional.empty()
+                : ClusterReadiness.notReadyReason(
+                        runningReplicasById.values().stream()
+                                .map(replica -> replica.broker.replicaState())
+                                .toList(),
+                        nameServer,
+                        Feature.LEVEL_SUPPORTED);
     }
 
     /**

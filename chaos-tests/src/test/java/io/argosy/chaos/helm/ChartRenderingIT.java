@@ -168,6 +168,23 @@ final class ChartRenderingIT {
                 .doesNotContain("tls.key");
     }
 
+    /** Kafka clients verify the name of each replica, and cannot reach the leader through a shared address. */
+    @Test
+    void kafkaBootstrapServersAreSeparateAddressesThatTheCertificateCovers() throws Exception {
+        String output = helm.run(
+                        "install", "argosy", Helm.CHART, "--dry-run=client", "--values", ALL_OPTIONS_FILE.toString())
+                .assertSucceeded();
+        String[] servers = output.split("bootstrap.servers=", 2)[1].split("\n", 2)[0].split(",", -1);
+        String certificate =
+                manifestsWithAllOptions.get("Certificate", "argosy").get("spec").toString();
+
+        assertThat(output).contains("Kafka clients cannot use broker group g1");
+        assertThat(servers)
+                .hasSize(9)
+                .contains("argosy-down-2.mq.svc:10911", "mq5.example.com:10915", "192.0.2.1:443")
+                .allSatisfy(server -> assertThat(certificate).contains('"' + server.split(":", 2)[0] + '"'));
+    }
+
     @Test
     void onlyThePodsOfTheReleaseReachThePeerAdminAndRegistrationPorts() {
         JsonNode policy = manifestsWithAllOptions.get("NetworkPolicy", "argosy").get("spec");

@@ -42,6 +42,7 @@ public final class ArgosyCluster implements AutoCloseable {
     private final Path directory;
     private final DevCluster devCluster;
     private final Superuser user;
+    private final String kafkaBootstrapServers;
     /** Completes with the first fatal failure of a server. */
     private final CompletableFuture<Throwable> failure;
 
@@ -54,6 +55,7 @@ public final class ArgosyCluster implements AutoCloseable {
         this.devCluster = devCluster;
         this.failure = failure;
         this.user = Superuser.create(USER, devCluster.awaitReady().replicas());
+        this.kafkaBootstrapServers = devCluster.kafkaBootstrapServers();
     }
 
     /**
@@ -97,9 +99,14 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the name server's address, {@code 127.0.0.1:PORT}, for any kind of client. No credentials are needed. */
+    /** Returns the name server's address for Argosy and RocketMQ clients. No credentials are needed. */
     public String endpoints() {
         return devCluster.endpoints();
+    }
+
+    /** Returns {@code bootstrap.servers} for Kafka clients: the addresses of all replicas. No credentials are needed. */
+    public String kafkaBootstrapServers() {
+        return kafkaBootstrapServers;
     }
 
     /** Returns a client builder with the cluster's endpoints and clock, and with the credentials of a superuser. */

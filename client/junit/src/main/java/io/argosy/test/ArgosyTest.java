@@ -12,7 +12,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Provides a test class with an in-process cluster of three replicas. Test methods, constructors and lifecycle methods
  * such as {@code BeforeEach} can declare parameters of two types: {@link ArgosyCluster}, and
  * {@link io.argosy.client.ArgosyClient}, which is closed after the test with all its producers and consumers. The
- * system property {@code argosy.endpoints} holds the cluster's address while the class runs.
+ * system properties {@code argosy.endpoints} and {@code argosy.kafka.bootstrap-servers} hold the cluster's addresses
+ * while the class runs.
  *
  * <p>Test classes share one cluster, so each test needs its own topics and consumer groups. After a class that advanced
  * the clock or left a replica down, the next class gets a new cluster. A server failure fails the test.

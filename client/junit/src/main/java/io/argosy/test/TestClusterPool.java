@@ -14,8 +14,12 @@ final class TestClusterPool {
      */
     static final String ENDPOINTS_PROPERTY = "argosy.endpoints";
 
+    /** Not Spring's own property, because a test may use a real Kafka cluster beside Argosy. */
+    static final String KAFKA_PROPERTY = "argosy.kafka.bootstrap-servers";
+
     private final Optional<String> originalEndpointsProperty =
             Optional.ofNullable(System.getProperty(ENDPOINTS_PROPERTY));
+    private final Optional<String> originalKafkaProperty = Optional.ofNullable(System.getProperty(KAFKA_PROPERTY));
 
     /** The clusters in use, with one entry per running class, newest last. */
     private final List<ArgosyCluster> activeClusters = new ArrayList<>();
@@ -33,7 +37,7 @@ final class TestClusterPool {
     synchronized ArgosyCluster acquire(boolean own) {
         ArgosyCluster cluster = own ? ArgosyCluster.start() : getOrStartSharedCluster();
         activeClusters.add(cluster);
-        updateEndpointsProperty();
+        updateProperties();
         return cluster;
     }
 
@@ -48,7 +52,7 @@ final class TestClusterPool {
     /** Releases the cluster of a test class that has finished. */
     synchronized void release(ArgosyCluster cluster) {
         activeClusters.remove(activeClusters.lastIndexOf(cluster));
-        updateEndpointsProperty();
+        updateProperties();
         if (!isShared(cluster) || cluster.isUnfitForReuse()) {
             stopSharingAndCloseIfUnused(cluster);
         }
@@ -68,12 +72,15 @@ final class TestClusterPool {
         return sharedCluster.filter(cluster::equals).isPresent();
     }
 
-    private void updateEndpointsProperty() {
-        Optional<String> endpoints = activeClusters.isEmpty()
-                ? originalEndpointsProperty
-                : Optional.of(activeClusters.get(activeClusters.size() - 1).endpoints());
-        endpoints.ifPresentOrElse(
-                value -> System.setProperty(ENDPOINTS_PROPERTY, value), () -> System.clearProperty(ENDPOINTS_PROPERTY));
+    private void updateProperties() {
+        Optional<ArgosyCluster> newest = activeClusters.stream().reduce((older, newer) -> newer);
+        setProperty(ENDPOINTS_PROPERTY, newest.map(ArgosyCluster::endpoints).or(() -> originalEndpointsProperty));
+        setProperty(
+                KAFKA_PROPERTY, newest.map(ArgosyCluster::kafkaBootstrapServers).or(() -> originalKafkaProperty));
+    }
+
+    private static void setProperty(String name, Optional<String> value) {
+        value.ifPresentOrElse(text -> System.setProperty(name, text), () -> System.clearProperty(name));
     }
 
     /** Closes the shared cluster at the end of the test run. */

@@ -13,6 +13,7 @@ import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
 import io.argosy.embedded.EmbeddedBrokerGroup;
 import io.argosy.embedded.PortBlockReservation;
+import io.argosy.wire.testing.KafkaProbe;
 import io.argosy.wire.testing.LongRun;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -62,6 +63,10 @@ final class ArgosyExtensionTest {
         void leavesAProducerOpen(ArgosyCluster cluster, ArgosyClient client) {
             CLUSTERS.put("clean", cluster);
             assertThat(endpoints).isEqualTo(cluster.endpoints());
+            assertThat(System.getProperty(TestClusterPool.KAFKA_PROPERTY)).isEqualTo(cluster.kafkaBootstrapServers());
+            assertThat(cluster.kafkaBootstrapServers().split(",", -1))
+                    .hasSize(3)
+                    .allSatisfy(KafkaProbe::assertResponds);
             UNCLOSED_PRODUCERS.add(client.producer().build());
         }
 
@@ -147,6 +152,7 @@ final class ArgosyExtensionTest {
     @Test
     void testClassesShareAnUnmodifiedClusterAndFailOnAServerFailure() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
+        String kafkaBefore = System.getProperty(TestClusterPool.KAFKA_PROPERTY);
         String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY);
 
         TestExecutionSummary summary = runTestClasses(
@@ -163,6 +169,7 @@ final class ArgosyExtensionTest {
                 .isSameAs(CLUSTERS.get("passing"))
                 .isNotSameAs(CLUSTERS.get("broken"));
         assertThat(System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY)).isEqualTo(endpointsBefore);
+        assertThat(System.getProperty(TestClusterPool.KAFKA_PROPERTY)).isEqualTo(kafkaBefore);
         assertNoResourcesLeaked(before);
     }
 

@@ -38,6 +38,7 @@ import org.springframework.test.context.MergedContextConfiguration;
         classes = Shop.class,
         properties = {
             "shop.topic=orders",
+            "spring.kafka.bootstrap-servers=${argosy.kafka.bootstrap-servers}",
             "argosy.request-timeout=60s",
             "argosy.producer.transaction-topics=payments",
             "spring.main.banner-mode=off"
@@ -93,6 +94,12 @@ final class StarterIT {
         assertThat(springContextCacheKey(WithACluster.class))
                 .isEqualTo(springContextCacheKey(WithTheSameCluster.class))
                 .isNotEqualTo(springContextCacheKey(WithoutACluster.class));
+    }
+
+    @Test
+    void contextResolvesTheKafkaBootstrapServers(ArgosyCluster cluster) {
+        assertThat(shopContext.getEnvironment().getProperty("spring.kafka.bootstrap-servers"))
+                .isEqualTo(cluster.kafkaBootstrapServers());
     }
 
     private static MergedContextConfiguration springContextCacheKey(Class<?> testClass) {

@@ -47,6 +47,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
     private static final String SECRET_FILE = "cluster.secret";
     private static final String NAMESRV_FILE = "namesrv.yaml";
     private static final int REGISTRATION_PORT = 8082;
+    private static final int CLIENT_PORT = 10911;
 
     /** Matches text that needs no quotes in YAML, also inside a list. */
     private static final Pattern PLAIN_YAML_SCALAR = Pattern.compile("(?i)(?!null$)[a-z0-9/][a-z0-9/_.-]*(:[0-9]+)?");
@@ -124,7 +125,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
         if (brokers.size() < 3) {
             outputOptions.printNote("argosy: a broker group needs at least three hosts to tolerate the failure of one");
         }
-        printFilesAndInstructions(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
+        printFilesAndInstructions(files, brokers, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
     }
 
     private static List<HostEntry> parseHosts(String option, String text) {
@@ -200,8 +201,15 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                 : TextNode.valueOf(text).toString();
     }
 
-    private void printFilesAndInstructions(List<Path> files, boolean newCluster, Instant deadline) {
-        ObjectNode body = JsonDocuments.newObject().put("brokerGroup", group).put("startBefore", deadline.toString());
+    private void printFilesAndInstructions(
+            List<Path> files, List<HostEntry> brokers, boolean newCluster, Instant deadline) {
+        String bootstrapServers = brokers.stream()
+                .map(entry -> entry.address(0, CLIENT_PORT).toString())
+                .collect(Collectors.joining(","));
+        ObjectNode body = JsonDocuments.newObject()
+                .put("brokerGroup", group)
+                .put("startBefore", deadline.toString())
+                .put("kafkaBootstrapServers", bootstrapServers);
         ArrayNode names = body.putArray("files");
         files.forEach(file -> names.add(file.toAbsolutePath().toString()));
         outputOptions.printOneLineResult(
@@ -212,7 +220,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                         "wrote " + files.stream().map(Path::toString).collect(Collectors.joining(", ")),
                         "copy " + (newCluster ? "them" : "it and the cluster's " + SECRET_FILE) + " to "
                                 + configDirectory + " on each host, and start the servers before " + deadline + ":",
-                        "  systemctl enable --now " + (newCluster ? "argosy-namesrv " : "") + "argosy-broker@"
-                                + group));
+                        "  systemctl enable --now " + (newCluster ? "argosy-namesrv " : "") + "argosy-broker@" + group,
+                        "Kafka clients connect with bootstrap.servers=" + bootstrapServers));
     }
 }

@@ -278,7 +278,8 @@ public final class DevClusterCommand implements Runnable {
     }
 
     /**
-     * Waits until the name server reports a leader for every broker group that has not been removed.
+     * Waits until the name server reports a leader for every broker group that has not been removed, and new broker
+     * groups offer all features.
      *
      * @return false if the cluster was stopped first
      */
@@ -286,10 +287,10 @@ public final class DevClusterCommand implements Runnable {
         long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
         try (ArgosyClient client =
                 ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
-            while (!hasLeaders(cluster, client)) {
+            while (!hasLeaders(cluster, client) || !cluster.areNewGroupsReady()) {
                 if (System.nanoTime() - deadlineNanos > 0) {
                     cluster.close();
-                    throw CommandFailure.failed("no leader was elected within " + READY_TIMEOUT.toSeconds()
+                    throw CommandFailure.failed("the cluster was not ready within " + READY_TIMEOUT.toSeconds()
                             + " s; set ARGOSY_LOG_LEVEL=INFO and check the log output");
                 }
                 if (stopped.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -379,8 +380,7 @@ public final class DevClusterCommand implements Runnable {
             out.println(export);
         });
         out.println("Or open the web console: " + console.address(cluster.advertisedHost()));
-        cluster.kafkaBootstrapServers()
-                .ifPresent(servers -> out.println("Kafka clients connect with bootstrap.servers=" + servers));
+        out.println("Kafka clients connect with bootstrap.servers=" + cluster.kafkaBootstrapServers());
         out.println("Ctrl-C stops it.");
         out.flush();
     }

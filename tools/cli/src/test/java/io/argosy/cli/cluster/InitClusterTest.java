@@ -73,7 +73,8 @@ final class InitClusterTest {
     void valuesWithSpecialMeaningInYamlAreWrittenAsStrings() {
         String data = "/srv/my data: #1 \"x\"";
 
-        init("--hosts", "fd00::1,[fd00::2]:2000,null", "--group", "null", "--data-dir", data);
+        init("--hosts", "fd00::1,[fd00::2]:2000,null", "--group", "null", "--data-dir", data)
+                .assertOutContains("bootstrap.servers=[fd00::1]:10911,[fd00::2]:2000,null:10911");
 
         BrokerConfig config = readBrokerConfig("null", "2");
         assertThat(config.group()).isEqualTo("null");
