@@ -41,6 +41,7 @@ import java.util.stream.Collectors;
  * @param disconnectTimeout how long a push consumer of Argosy's client keeps its messages without a connection
  * @param acceptsRemotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
  * @param acceptsKafkaClients whether the client port also accepts the Kafka protocol
+ * @param kafkaLocalAdmin whether anonymous Kafka clients on this machine may manage topics and consumer groups
  * @param openTo which clients may connect while access control is not enforced
  * @param raft the timing, limits and log storage of Raft
  * @param topics the defaults for new topics
@@ -65,6 +66,7 @@ public record BrokerConfig(
         Duration disconnectTimeout,
         boolean acceptsRemotingClients,
         boolean acceptsKafkaClients,
+        boolean kafkaLocalAdmin,
         OpenTo openTo,
         Raft raft,
         TopicDefaults topics,
@@ -133,6 +135,7 @@ public record BrokerConfig(
                 ClientRegistry.DISCONNECTED_EXPIRY,
                 true,
                 false,
+                false,
                 OpenTo.EVERYBODY,
                 Raft.DEFAULT,
                 TopicDefaults.DEFAULT,
@@ -143,34 +146,38 @@ public record BrokerConfig(
     }
 
     public BrokerConfig withGroup(String other) {
-        return copyWith(other, replica, listen, tls, raft, backup, acceptsKafkaClients);
+        return copyWith(other, replica, listen, tls, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
     }
 
     /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
-        return copyWith(group, replica, listen, tls, other, backup, acceptsKafkaClients);
+        return copyWith(group, replica, listen, tls, other, backup, acceptsKafkaClients, kafkaLocalAdmin);
     }
 
     /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
-        return copyWith(group, replica, other, tls, raft, backup, acceptsKafkaClients);
+        return copyWith(group, replica, other, tls, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
     }
 
     public BrokerConfig withTls(ServerTlsConfig other) {
-        return copyWith(group, replica, listen, other, raft, backup, acceptsKafkaClients);
+        return copyWith(group, replica, listen, other, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
     }
 
     public BrokerConfig withBackup(BackupConfig other) {
-        return copyWith(group, replica, listen, tls, raft, other, acceptsKafkaClients);
+        return copyWith(group, replica, listen, tls, raft, other, acceptsKafkaClients, kafkaLocalAdmin);
     }
 
     public BrokerConfig withKafka(boolean accepted) {
-        return copyWith(group, replica, listen, tls, raft, backup, accepted);
+        return copyWith(group, replica, listen, tls, raft, backup, accepted, kafkaLocalAdmin);
+    }
+
+    public BrokerConfig withKafkaLocalAdmin(boolean allowed) {
+        return copyWith(group, replica, listen, tls, raft, backup, acceptsKafkaClients, allowed);
     }
 
     /** Returns a copy with another replica ID, as after a disk replacement. Requires a configured host list. */
     BrokerConfig withReplica(int id) {
-        return copyWith(group, id, listen, tls, raft, backup, acceptsKafkaClients);
+        return copyWith(group, id, listen, tls, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
     }
 
     private BrokerConfig copyWith(
@@ -180,7 +187,8 @@ public record BrokerConfig(
             ServerTlsConfig newTls,
             Raft newRaft,
             BackupConfig newBackup,
-            boolean newKafka) {
+            boolean newKafka,
+            boolean newKafkaLocalAdmin) {
         return new BrokerConfig(
                 newGroup,
                 newReplica,
@@ -196,6 +204,7 @@ public record BrokerConfig(
                 disconnectTimeout,
                 acceptsRemotingClients,
                 newKafka,
+                newKafkaLocalAdmin,
                 openTo,
                 newRaft,
                 topics,

@@ -112,6 +112,12 @@ final class BrokerConfigKeys {
             false,
             "Whether the client port also accepts Kafka clients. They cannot authenticate, and need a single broker group"
                     + " with a separate address for each replica. Use the same value on all replicas");
+    static final ConfigKey<Boolean> CLIENT_KAFKA_LOCAL_ADMIN = ConfigKey.of(
+            "client.kafkaLocalAdmin",
+            ConfigValueType.bool(),
+            false,
+            "Whether Kafka clients on this machine may change and delete topics and consumer groups without a user, while"
+                    + " access control is off. For development only: a local proxy makes remote clients look local");
     static final ConfigKey<OpenTo> CLIENT_ANONYMOUS_ACCESS_SCOPE = ConfigKey.of(
             "client.openTo",
             ConfigValueType.oneOf(OpenTo.class),
@@ -286,6 +292,7 @@ final class BrokerConfigKeys {
             CLIENT_DISCONNECT_TIMEOUT,
             ServerConfigKeys.CLIENT_REMOTING,
             CLIENT_KAFKA,
+            CLIENT_KAFKA_LOCAL_ADMIN,
             CLIENT_ANONYMOUS_ACCESS_SCOPE,
             PEER_HOST,
             PEER_PORT,
@@ -371,6 +378,7 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_DISCONNECT_TIMEOUT),
                         c.get(ServerConfigKeys.CLIENT_REMOTING),
                         c.get(CLIENT_KAFKA),
+                        c.get(CLIENT_KAFKA_LOCAL_ADMIN),
                         c.get(CLIENT_ANONYMOUS_ACCESS_SCOPE),
                         new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),
                         new TopicDefaults(

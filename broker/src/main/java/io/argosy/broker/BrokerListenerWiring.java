@@ -147,7 +147,10 @@ final class BrokerListenerWiring {
                         ? Optional.of(remotingDependencies(services, lifecycle))
                         : Optional.empty(),
                 protocols,
-                config.acceptsKafkaClients() ? List.of(KafkaHandlerWiring.start(services, lifecycle)) : List.of());
+                config.acceptsKafkaClients()
+                        ? List.of(KafkaHandlerWiring.start(
+                                services, () -> admin.join().delegatedAdmin(), config.kafkaLocalAdmin(), lifecycle))
+                        : List.of());
         clientServer = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(
                 () -> replica.timers.schedule(0, () -> clientServer.telemetry().closeOnNamespaceChange()));

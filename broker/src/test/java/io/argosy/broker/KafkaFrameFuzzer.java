@@ -133,7 +133,11 @@ final class KafkaFrameFuzzer {
     private byte[] frame(ApiVersion api, RandomKafkaMessages messages) {
         ApiMessageType type = ApiMessageType.fromApiKey(api.apiKey());
         int version = random.nextInt(Math.max(api.minVersion(), type.lowestSupportedVersion()), api.maxVersion() + 1);
-        return messages.requestFrame(type, version);
+        // A plausible deletion would leave the later requests without their topic.
+        var values = type == ApiMessageType.DELETE_TOPICS
+                ? new RandomKafkaMessages(random, (field, kind) -> null)
+                : messages;
+        return values.requestFrame(type, version);
     }
 
     private @Nullable Object plausible(String field, Type type) {
@@ -145,6 +149,7 @@ final class KafkaFrameFuzzer {
             case "metadata", "assignment" -> ByteBuffer.wrap(mutate(new byte[14], 0));
             case "transactional_id" -> RandomKafkaMessages.Overrides.NULL;
             case "topic_id" -> topicId;
+            case "resource_type" -> (byte) 2;
             case "member_id" -> "";
             case "group_id" -> NAME + random.nextInt(20);
             case "protocol_type" -> "consumer";

@@ -239,6 +239,7 @@ final class LocalCluster implements AutoCloseable {
                         secretFile,
                         List.of(namesrv.registrationAddress()))
                 .withKafka(true)
+                .withKafkaLocalAdmin(true)
                 .withRaft(new BrokerConfig.Raft(timing(), limits, storage));
     }
 

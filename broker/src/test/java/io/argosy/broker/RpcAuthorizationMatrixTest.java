@@ -25,6 +25,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteOffsetsRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
@@ -268,6 +269,7 @@ class RpcAuthorizationMatrixTest {
                 .add("DeleteGroup", DeleteGroupRequest.newBuilder().setName(group))
                 .add("ConfigureGroup", ConfigureGroupRequest.newBuilder().setName(group))
                 .add("ForgetTopic", ForgetTopicRequest.newBuilder().setGroup(group))
+                .add("DeleteOffsets", DeleteOffsetsRequest.newBuilder().setGroup(group))
                 .add("DropFilter", DropFilterRequest.newBuilder().setGroup(group))
                 .add("SeekGroup", SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic))
                 .add("Redrive", RedriveRequest.newBuilder().setGroup(group))

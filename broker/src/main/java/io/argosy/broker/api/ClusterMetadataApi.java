@@ -28,6 +28,12 @@ public interface ClusterMetadataApi {
     /** Returns the topic's unique ID, which changes if the topic is re-created. Checks no permission. */
     Optional<UUID> topicUuid(String topic);
 
+    /** Returns the broker group's UUID, with the topic's ID as its last four bytes. */
+    static UUID topicUuid(UUID group, int topicId) {
+        return new UUID(
+                group.getMostSignificantBits(), (group.getLeastSignificantBits() & (-1L << Integer.SIZE)) | topicId);
+    }
+
     /** Returns the name of the topic with this unique ID; empty if it is unknown or deleted. Checks no permission. */
     Optional<String> topicName(UUID uuid);
 

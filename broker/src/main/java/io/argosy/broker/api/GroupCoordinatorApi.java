@@ -2,11 +2,13 @@ package io.argosy.broker.api;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.broker.state.group.GroupGeneration.Protocol;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Coordinates consumer groups whose members divide the queues among themselves in numbered generations, as Kafka's
@@ -52,6 +54,14 @@ public interface GroupCoordinatorApi {
      */
     void fetchCommitted(
             CallContext context, String group, Optional<Set<QueueName>> queues, GroupCompletion<Offsets> completion);
+
+    /**
+     * Returns the current members of existing consumer groups, after a quorum has confirmed the leader. Checks no permission.
+     *
+     * @param names empty for all consumer groups
+     * @return a future that is empty if this replica is not the coordinator
+     */
+    CompletableFuture<Optional<Map<String, GroupGeneration>>> inspect(Optional<Set<String>> names);
 
     /**
      * The names of a member.

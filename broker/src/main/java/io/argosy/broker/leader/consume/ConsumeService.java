@@ -15,6 +15,11 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.deadletter.DeadLetterLister;
 import io.argosy.broker.leader.deadletter.DeadLetterMover;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterPage;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
 import io.argosy.broker.leader.deadletter.ExpiredMessageMover;
 import io.argosy.broker.leader.deadletter.ManualDeadLetterMove;
 import io.argosy.broker.leader.deadletter.RedriveJob;
@@ -40,6 +45,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.DeleteTopicProgress;
@@ -47,6 +53,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -499,7 +506,24 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * deletion is rejected while a consumer of the group is long polling the topic. Thread-safe.
      */
     public void deleteOffsets(String group, int topicId, Consumer<Outcome<?>> callback) {
-        GroupTopicKey key = new GroupTopicKey(group, topicId);
+        deleteOffsets(
+                new GroupTopicKey(group, topicId), new DeleteTopicProgress(nowMillis(), group, topicId), callback);
+    }
+
+    /** Like {@link #deleteOffsets}, but only hides the offsets of some queues from Kafka consumers. Thread-safe. */
+    public void deleteKafkaOffsets(
+            String group, int topicId, List<GroupQueueKey> queues, Consumer<Outcome<?>> callback) {
+        var changes = queues.stream()
+                .map(queue -> new UpdateConsumerProgress.QueueChange(queue, CommittedOffset.DELETED))
+                .toList();
+        deleteOffsets(
+                new GroupTopicKey(group, topicId),
+                new UpdateConsumerProgress(nowMillis(), List.of(group), changes),
+                callback);
+    }
+
+    private void deleteOffsets(GroupTopicKey key, Command command, Consumer<Outcome<?>> callback) {
+        String group = key.group();
         runAsLeader(callback, () -> {
             if (term.hasWaiters(key) || !term.suspend(key)) {
                 callback.accept(retryLater("a consumer of group " + group
@@ -511,7 +535,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                     callback.accept(stored);
                     term.resumeAfterCommit(key, stored);
                 } else if (term.isSuspended(key)) {
-                    proposeOffsetDeletion(key, callback);
+                    proposeOffsetDeletion(key, command, callback);
                 } else {
                     callback.accept(ProgressReplicator.NOT_LEADER); // The leader's term has ended in the meantime.
                 }
@@ -519,8 +543,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    private void proposeOffsetDeletion(GroupTopicKey key, Consumer<Outcome<?>> callback) {
-        Command command = new DeleteTopicProgress(nowMillis(), key.group(), key.topicId());
+    private void proposeOffsetDeletion(GroupTopicKey key, Command command, Consumer<Outcome<?>> callback) {
         Consumer<Outcome<?>> onOutcome = outcome -> {
             term.resume(key);
             callback.accept(outcome);

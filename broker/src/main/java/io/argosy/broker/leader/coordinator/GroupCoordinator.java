@@ -7,8 +7,15 @@ import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupCompletion;
 import io.argosy.broker.api.GroupCoordinatorApi;
+import io.argosy.broker.api.GroupCoordinatorApi.JoinRequest;
+import io.argosy.broker.api.GroupCoordinatorApi.JoinResult;
+import io.argosy.broker.api.GroupCoordinatorApi.MemberName;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupCoordinatorApi.SyncRequest;
+import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.GroupError.Reason;
+import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.consume.CoordinatedGroups;
@@ -36,15 +43,18 @@ import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Implements {@link GroupCoordinatorApi} with one {@link RebalancingGroup} for each consumer group that has members, and
@@ -188,6 +198,53 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                         outcome.failRequest(completion);
                     }
                 }));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Map<String, GroupGeneration>>> inspect(Optional<Set<String>> names) {
+        var request = new Inspection(new CompletableFuture<>());
+        progress.runAsLeader(request, () -> {
+            syncLeadership();
+            if (term == NOT_LEADING) {
+                request.notLeader();
+                return;
+            }
+            Map<String, GroupGeneration> found = new HashMap<>();
+            names.map(Set::stream)
+                    .orElseGet(
+                            () -> Stream.concat(dependencies.groupTable().groups().stream(), groups.keySet().stream()))
+                    .forEach(name -> {
+                        RebalancingGroup active = groups.get(name);
+                        if (active != null && active.isInUse()) {
+                            found.put(name, active.description());
+                        } else if (dependencies.groupTable().exists(name)) {
+                            found.put(name, dependencies.groupTable().generation(name));
+                        }
+                    });
+            progress.runAfterLeadershipConfirmed(request, () -> request.result.complete(Optional.of(found)));
+        });
+        return request.result;
+    }
+
+    private record Inspection(CompletableFuture<Optional<Map<String, GroupGeneration>>> result)
+            implements PendingRequest {
+        @Override
+        public void reject(BrokerError error) {
+            result.completeExceptionally(error);
+        }
+
+        @Override
+        public void notLeader() {
+            result.complete(Optional.empty());
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public void onCancel(Runnable action) {}
     }
 
     private void serve(Caller caller, String name, GroupCompletion<?> completion, Consumer<RebalancingGroup> action) {

@@ -81,7 +81,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
         Optional<CommittedOffset> stored = table.committedOffset(queue);
         return stored.isEmpty() && ackedTopicIds.contains(queue.topicId())
                 ? Optional.of(table.oldestOffset(queue))
-                : stored;
+                : stored.filter(offset -> !offset.equals(CommittedOffset.DELETED));
     }
 
     /** Returns empty if the queue does not exist or its topic has an error, which is created only once. */

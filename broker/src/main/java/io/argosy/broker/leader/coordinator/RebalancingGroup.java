@@ -130,6 +130,11 @@ final class RebalancingGroup {
                         .toList());
     }
 
+    /** Unlike {@link #snapshot}, this includes the members that wait for their first generation. */
+    GroupGeneration description() {
+        return new GroupGeneration(generation, phase, protocolType, protocol, assignorId, members());
+    }
+
     List<Member> members() {
         return members.values().stream().map(MemberSession::toMember).toList();
     }

@@ -253,14 +253,8 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                 .filter(topic -> uuidOf(topic).equals(Optional.of(uuid)));
     }
 
-    /** Returns the broker group's UUID, with the topic's ID as its last four bytes. */
     private Optional<UUID> uuidOf(TopicView topic) {
-        return dependencies
-                .groupUuid
-                .get()
-                .map(group -> new UUID(
-                        group.getMostSignificantBits(),
-                        (group.getLeastSignificantBits() & (-1L << Integer.SIZE)) | topic.topicId()));
+        return dependencies.groupUuid.get().map(group -> ClusterMetadataApi.topicUuid(group, topic.topicId()));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.argosy.broker.api.TopicCreator;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 
@@ -18,14 +19,12 @@ import io.argosy.wire.name.ResourceNames;
  */
 public record ProducerTopicCreator(PublishTopicResolver topics) implements TopicCreator {
 
-    /** Only operators can create larger topics, because all topics of a broker group share one queue limit. */
-    static final int QUEUES_MAX = 64;
-
     @Override
     public void createIfAbsent(CallContext context, String name, int queueCount, Completion<EmptyResult> completion) {
-        if (queueCount < 1 || queueCount > QUEUES_MAX) {
+        if (queueCount < 1 || queueCount > TopicLimits.PRODUCER_QUEUES_MAX) {
             throw new BrokerError(
-                    ErrorCode.BAD_REQUEST, "a producer can create a topic with 1 to " + QUEUES_MAX + " queues");
+                    ErrorCode.BAD_REQUEST,
+                    "a producer can create a topic with 1 to " + TopicLimits.PRODUCER_QUEUES_MAX + " queues");
         }
         if (!ResourceNames.creatableBySend(name)) {
             throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, "only the broker creates retry and dead-letter topics");

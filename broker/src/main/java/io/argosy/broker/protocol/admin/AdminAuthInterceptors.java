@@ -53,9 +53,9 @@ final class AdminAuthInterceptors {
     }
 
     /** Returns the headers that identify the original caller of a request forwarded to another replica. */
-    static Metadata originalCallerHeaders(AdminCaller operator) {
+    static Metadata originalCallerHeaders(PassedOnBy caller) {
         Metadata headers = new Metadata();
-        headers.put(ORIGINAL_CALLER, operator.toProto().toByteArray());
+        headers.put(ORIGINAL_CALLER, caller.toByteArray());
         return headers;
     }
 
@@ -73,7 +73,9 @@ final class AdminAuthInterceptors {
             boolean isPassedOn = headers.containsKey(PeerAdminClient.FORWARDED_HEADER);
             PassedOnBy by;
             try {
-                by = isPassedOn ? parseOriginalCaller(headers) : PassedOnBy.getDefaultInstance();
+                by = isPassedOn || headers.containsKey(PeerAdminClient.DELEGATED_HEADER)
+                        ? parseOriginalCaller(headers)
+                        : PassedOnBy.getDefaultInstance();
             } catch (InvalidProtocolBufferException e) {
                 return reject(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
             }

@@ -243,7 +243,7 @@ final class AdminCall<A> {
                         .setUnsupported(true)
                         .build();
             case RESOURCE_EXHAUSTED ->
-                AdminResponses.failedPrecondition(
+                AdminResponses.temporaryFailure(
                         "the leader, replica " + leader + ", is busy with other commands: " + status.getDescription());
             default ->
                 AdminResponses.status(
@@ -280,7 +280,7 @@ final class AdminCall<A> {
         if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
             forward(notLeader.leader());
         } else if (outcome instanceof CommandProposer.Outcome.Busy<R> busy) {
-            end(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+            end(AdminResponses.temporaryFailure(busy.reason() + "; try again in a moment"));
         } else {
             end(AdminResponses.status(
                     ADMIN_CODE_UNKNOWN_OUTCOME,

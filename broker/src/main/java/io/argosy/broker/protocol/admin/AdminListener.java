@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.metadata.MetadataLeader;
+import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -43,6 +44,7 @@ public final class AdminListener implements AutoCloseable {
     private final BlockingRpcExecutor adminExecutor;
     private final BlockingRpcExecutor userExecutor;
     private final ServerServiceDefinition adminServiceForClientPort;
+    private final DelegatedAdmin delegatedAdmin;
     private final PeerAdminClient leaderAdmin;
     private final FeatureLevelHandler features;
 
@@ -85,9 +87,11 @@ public final class AdminListener implements AutoCloseable {
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
         userExecutor = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
+        ServerServiceDefinition audited = ServerInterceptors.intercept(
+                service, new AuditInterceptor(changes, rpcTable, formatter, userExecutor, nanoClock));
+        delegatedAdmin = new DelegatedAdminService(dependencies, audited, leaderAdmin);
         adminServiceForClientPort = ServerInterceptors.intercept(
-                service,
-                new AuditInterceptor(changes, rpcTable, formatter, userExecutor, nanoClock),
+                audited,
                 new NameRedactor(dependencies.topics()),
                 new AdminPermissionInterceptor(rpcTable),
                 new AdminAuthInterceptors.UserAuthInterceptor(authorizer));
@@ -97,6 +101,10 @@ public final class AdminListener implements AutoCloseable {
     /** Returns the admin service for the client port, where requests must be signed by an authorized user. */
     public ServerServiceDefinition adminServiceForClientPort() {
         return adminServiceForClientPort;
+    }
+
+    public DelegatedAdmin delegatedAdmin() {
+        return delegatedAdmin;
     }
 
     /** Asks another replica which feature level it supports. */

@@ -39,6 +39,10 @@ public final class AdminResponses {
         return status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, message);
     }
 
+    static AdminStatus temporaryFailure(String message) {
+        return failedPrecondition(message).toBuilder().setTemporary(true).build();
+    }
+
     static AdminStatus notFound(String message) {
         return status(AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }

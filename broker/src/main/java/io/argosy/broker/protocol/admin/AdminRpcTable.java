@@ -10,6 +10,7 @@ import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ChangeMembershipRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteOffsetsRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
@@ -156,6 +157,11 @@ final class AdminRpcTable {
                 groupAccess(Action.MANAGE, ForgetTopicRequest::getGroup),
                 AuditRule.ofGroup("forget topic"),
                 leaderOnlyHandler(Feature.DELETE_TOPIC_PROGRESS, groups::deleteOffsets));
+        addRpc(
+                AdminGrpc.getDeleteOffsetsMethod(),
+                groupAccess(Action.MANAGE, DeleteOffsetsRequest::getGroup),
+                AuditRule.ofGroup("delete offsets"),
+                leaderOnlyHandler(Feature.KAFKA_PROTOCOL, groups::deleteQueueOffsets));
         addRpc(
                 AdminGrpc.getDropFilterMethod(),
                 groupAccess(Action.MANAGE, DropFilterRequest::getGroup),

@@ -228,7 +228,7 @@ public final class AuditRecorder {
                     .build();
         }
         if (outcome instanceof Outcome.Busy<Long> busy) {
-            return rejectionResponse(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+            return rejectionResponse(AdminResponses.temporaryFailure(busy.reason() + "; try again in a moment"));
         }
         return rejectionResponse(AdminResponses.noLeader(dependencies.groupName()));
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
@@ -8,6 +9,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
@@ -18,6 +20,7 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteGroupResponse;
+import io.argosy.proto.v1.DeleteOffsetsRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.DropFilterRequest;
@@ -38,6 +41,7 @@ import io.grpc.Context;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +49,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -348,19 +354,28 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     /** Rejects the request and returns true if a new leader may not know all of the consumer group's members yet. */
     private static boolean rejectIfMembersNotYetKnown(AdminDependencies dependencies, String name, AdminCall<?> call) {
-        return call.rejectIfPreconditionFails(
-                dependencies.leader().noEffectExplainer().explainConsumersStillReconnecting(name));
+        Optional<String> problem = dependencies.leader().noEffectExplainer().explainConsumersStillReconnecting(name);
+        problem.map(AdminResponses::temporaryFailure).ifPresent(call::end);
+        return problem.isPresent();
     }
 
     void deleteOffsets(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
+        deleteOffsets(request.getGroup(), request.getTopic(), anyQueue -> true, call);
+    }
+
+    void deleteQueueOffsets(DeleteOffsetsRequest request, AdminCall<ForgetTopicResponse> call) {
+        deleteOffsets(request.getGroup(), request.getTopic(), new HashSet<>(request.getQueueIdsList())::contains, call);
+    }
+
+    private void deleteOffsets(String group, String topic, IntPredicate queueIds, AdminCall<ForgetTopicResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
         dependencies
                 .consumeService()
-                .runAfterProgressApplied(
-                        () -> deleteOffsetsAfterProgressApplied(request.getGroup(), request.getTopic(), call));
+                .runAfterProgressApplied(() -> deleteOffsetsAfterProgressApplied(group, topic, queueIds, call));
     }
 
-    private void deleteOffsetsAfterProgressApplied(String group, String topic, AdminCall<ForgetTopicResponse> call) {
+    private void deleteOffsetsAfterProgressApplied(
+            String group, String topic, IntPredicate queueIds, AdminCall<ForgetTopicResponse> call) {
         Optional<GroupView> found = groupTable().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));
@@ -383,14 +398,29 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         if (rejectIfMembersNotYetKnown(dependencies, group, call)) {
             return;
         }
+        Consumer<Outcome<?>> respond =
+                outcome -> call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe"));
+        List<GroupQueueKey> queues = found.get().queues().stream()
+                .filter(queue -> queue.topicId() == topicId.get())
+                .map(queue -> new GroupQueueKey(group, queue.topicId(), queue.queueId()))
+                .toList();
+        if (queues.stream().anyMatch(queue -> !queueIds.test(queue.queueId()) && hasOffset(queue))) {
+            List<GroupQueueKey> selected = queues.stream()
+                    .filter(queue -> queueIds.test(queue.queueId()))
+                    .toList();
+            dependencies.consumeService().deleteKafkaOffsets(group, topicId.get(), selected, respond);
+            return;
+        }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
         dependencies.leader().remotingGroups().discardCommits(group, id -> id == topicId.get());
-        dependencies
-                .consumeService()
-                .deleteOffsets(
-                        group,
-                        topicId.get(),
-                        outcome -> call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe")));
+        dependencies.consumeService().deleteOffsets(group, topicId.get(), respond);
+    }
+
+    private boolean hasOffset(GroupQueueKey queue) {
+        return groupTable()
+                .committedOffset(queue)
+                .filter(offset -> !offset.equals(CommittedOffset.DELETED))
+                .isPresent();
     }
 
     private static AdminStatus noSuchGroup(String name) {

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
@@ -19,6 +20,10 @@ final class PeerAdminClient implements AutoCloseable {
     /** Marks a request from another replica, so that it is not forwarded a second time. */
     static final Metadata.Key<String> FORWARDED_HEADER =
             Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Marks an authorized request from another broker group, which the recipient audits and may forward. */
+    static final Metadata.Key<String> DELEGATED_HEADER =
+            Metadata.Key.of("argosy-delegated", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final int RESPONSE_BYTES_MAX = 16 << 20;
     static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -41,7 +46,7 @@ final class PeerAdminClient implements AutoCloseable {
     /** Acts for the operator. The future fails with {@link StatusRuntimeException} if the leader is unreachable. */
     <Q, A> CompletableFuture<A> forward(
             ReplicaId leader, AdminCaller operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        Metadata headers = AdminAuthInterceptors.originalCallerHeaders(operator);
+        Metadata headers = AdminAuthInterceptors.originalCallerHeaders(operator.toProto());
         headers.merge(forwardedHeaders);
         return send(leader, method, request, headers, timeout);
     }
@@ -59,6 +64,14 @@ final class PeerAdminClient implements AutoCloseable {
     /** Sends a request to a replica that is not a member yet. */
     <Q, A> CompletableFuture<A> sendTo(HostPort address, MethodDescriptor<Q, A> method, Q request) {
         return channels.call(address.unresolved(), method, request, forwardedHeaders, TIMEOUT);
+    }
+
+    /** Acts for a caller in another broker group. */
+    <Q, A> CompletableFuture<A> delegate(
+            HostPort address, PassedOnBy caller, MethodDescriptor<Q, A> method, Q request) {
+        Metadata headers = AdminAuthInterceptors.originalCallerHeaders(caller);
+        headers.put(DELEGATED_HEADER, "true");
+        return channels.call(address.unresolved(), method, request, headers, TIMEOUT);
     }
 
     @Override

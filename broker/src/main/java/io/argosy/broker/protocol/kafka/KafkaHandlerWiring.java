@@ -5,26 +5,41 @@ import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.server.listener.NonGrpcProtocol;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.security.SecureRandom;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.Supplier;
 
 /** Assembles the Kafka protocol. */
 public final class KafkaHandlerWiring {
     private KafkaHandlerWiring() {}
 
-    /** Called before the Raft node starts. Components added to the lifecycle stop after the client port has closed. */
-    public static NonGrpcProtocol start(BrokerServices services, ComponentLifecycle lifecycle) {
+    /**
+     * Called before the Raft node starts. Components added to the lifecycle stop after the client port has closed.
+     *
+     * @param admin available once the client port is open
+     * @param localAdmin the setting {@code client.kafkaLocalAdmin}
+     */
+    public static NonGrpcProtocol start(
+            BrokerServices services, Supplier<DelegatedAdmin> admin, boolean localAdmin, ComponentLifecycle lifecycle) {
         // The request memory bounds the queue, because every task holds the memory of its request.
         ThreadPoolExecutor workers =
                 DaemonThreads.pool("kafka-worker-" + services.self(), 2, 60, new LinkedBlockingQueue<>());
         workers.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         lifecycle.onStop("Kafka workers", workers::shutdown);
+        var access = new AdminAccess(
+                services.authorizer(),
+                () -> admin.get().topicDefaults().autoCreate().enabled(),
+                localAdmin);
+        KafkaHandlerTable handlers =
+                handlers(services.api(), services.metadata(), services.leadership(), services.timers(), access);
+        new AdminHandlerWiring(handlers, services, admin, access).register();
         return new KafkaProtocol(
-                handlers(services.api(), services.metadata(), services.leadership(), services.timers()),
+                handlers,
                 () -> KafkaAdmission.clusterRejection(services.features(), services.routes()),
                 client -> KafkaAdmission.clientRejection(services.authorizer(), client),
                 workers,
@@ -34,9 +49,13 @@ public final class KafkaHandlerWiring {
     }
 
     static KafkaHandlerTable handlers(
-            MessagingApi api, ClusterMetadataApi cluster, LeadershipView leadership, MonotonicScheduler timers) {
+            MessagingApi api,
+            ClusterMetadataApi cluster,
+            LeadershipView leadership,
+            MonotonicScheduler timers,
+            AuthorizedOperations operations) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
-        MetadataHandler metadata = new MetadataHandler(cluster);
+        MetadataHandler metadata = new MetadataHandler(cluster, operations);
         handlers.add(Metadata.API, metadata::describeTopics);
         handlers.add(DescribeCluster.API, metadata::describeCluster);
         handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster));

@@ -7,6 +7,7 @@ import io.argosy.broker.api.ClusterMetadataApi.Description;
 import io.argosy.broker.api.ClusterMetadataApi.Leader;
 import io.argosy.broker.api.ClusterMetadataApi.Topic;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
+import io.argosy.wire.access.AccessPermission.Resource;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -14,12 +15,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Handles Metadata and DescribeCluster. The Raft leader leads every partition, and is also named as the controller. */
-record MetadataHandler(ClusterMetadataApi metadata) {
+record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operations) {
     private static final String CLUSTER_ID = "argosy";
     private static final UUID NO_TOPIC_ID = new UUID(0, 0);
     private static final int NO_LEADER = -1;
     private static final int NO_EPOCH = -1;
-    private static final int OPERATIONS_NOT_REPORTED = Integer.MIN_VALUE;
     private static final int FIRST_VERSION_WITH_LOOKUP_BY_ID = 12;
     private static final byte BROKER_ENDPOINT = 1;
     private static final byte CONTROLLER_ENDPOINT = 2;
@@ -44,7 +44,7 @@ record MetadataHandler(ClusterMetadataApi metadata) {
         var query = new TopicQuery(all, names, ids, request.allowAutoTopicCreation());
         call.respondWhenDone(
                 metadata.describeTopics(call.context(), query, call::execute),
-                description -> toResponse(description, call));
+                description -> toResponse(request, description, call));
     }
 
     private static void rejectLookupById(List<Metadata.RequestTopic> topics, KafkaCall<Metadata.Response> call) {
@@ -52,12 +52,12 @@ record MetadataHandler(ClusterMetadataApi metadata) {
                 call.rejected(KafkaError.INVALID_REQUEST, "looking up a topic by ID needs Metadata version 12");
         List<Metadata.ResponseTopic> rejected = topics.stream()
                 .map(topic -> new Metadata.ResponseTopic(
-                        error, topic.name(), topic.topicId(), false, List.of(), OPERATIONS_NOT_REPORTED))
+                        error, topic.name(), topic.topicId(), false, List.of(), AuthorizedOperations.NOT_REPORTED))
                 .toList();
-        call.respond(new Metadata.Response(0, List.of(), null, NO_LEADER, rejected, OPERATIONS_NOT_REPORTED));
+        call.respond(new Metadata.Response(0, List.of(), null, NO_LEADER, rejected, AuthorizedOperations.NOT_REPORTED));
     }
 
-    private static Metadata.Response toResponse(Description description, KafkaCall<?> call) {
+    private Metadata.Response toResponse(Metadata.Request request, Description description, KafkaCall<?> call) {
         Cluster cluster = description.cluster();
         // Partitions differ only in their index, so all topics share one list.
         List<Metadata.ResponsePartition> partitions = partitions(
@@ -72,12 +72,23 @@ record MetadataHandler(ClusterMetadataApi metadata) {
                         topic.uuid().orElse(NO_TOPIC_ID),
                         /* isInternal= */ false,
                         partitions.subList(0, topic.queueCount()),
-                        OPERATIONS_NOT_REPORTED))
+                        operations.ifRequested(
+                                request.includeTopicAuthorizedOperations()
+                                        && topic.error().isEmpty(),
+                                call,
+                                Resource.TOPIC,
+                                topic.name().orElse(""))))
                 .toList();
         List<Metadata.Broker> brokers = cluster.liveNodes().stream()
                 .map(node -> new Metadata.Broker(node.id(), node.host(), node.port(), null))
                 .toList();
-        return new Metadata.Response(0, brokers, CLUSTER_ID, leaderId(cluster), topics, OPERATIONS_NOT_REPORTED);
+        return new Metadata.Response(
+                0,
+                brokers,
+                CLUSTER_ID,
+                leaderId(cluster),
+                topics,
+                operations.ifRequested(request.includeClusterAuthorizedOperations(), call, Resource.CLUSTER, ""));
     }
 
     private static List<Metadata.ResponsePartition> partitions(Cluster cluster, int count) {
@@ -123,7 +134,7 @@ record MetadataHandler(ClusterMetadataApi metadata) {
                     "",
                     NO_LEADER,
                     List.of(),
-                    OPERATIONS_NOT_REPORTED));
+                    AuthorizedOperations.NOT_REPORTED));
             return;
         }
         call.respondWhenDone(metadata.describeCluster(), cluster -> {
@@ -138,7 +149,7 @@ record MetadataHandler(ClusterMetadataApi metadata) {
                     CLUSTER_ID,
                     leaderId(cluster),
                     brokers,
-                    OPERATIONS_NOT_REPORTED);
+                    operations.ifRequested(request.includeClusterAuthorizedOperations(), call, Resource.CLUSTER, ""));
         });
     }
 }

@@ -8,6 +8,9 @@ package io.argosy.broker.state.group;
  * @param metadata any text that the consumer wants to get back with the offset
  */
 public record CommittedOffset(long offset, String metadata) implements ProgressChange {
+    /** Replaces an offset that an operator has deleted. Lookups omit it. */
+    public static final CommittedOffset DELETED = new CommittedOffset(-1, "(deleted)");
+
     @Override
     public void applyTo(QueueProgress progress) {
         if (offset < 0) {

@@ -13,6 +13,9 @@ public final class TopicLimits {
 
     public static final int QUEUES_MIN = 1;
     public static final int QUEUES_MAX = CreateTopic.QUEUE_COUNT_MAX;
+    /** Only operators can create larger topics, because all topics of a broker group share one queue limit. */
+    public static final int PRODUCER_QUEUES_MAX = 64;
+
     /** Expired messages are only deleted periodically, so a shorter retention could not be enforced. */
     public static final Duration RETENTION_MIN = Duration.ofMinutes(1);
 

@@ -27,7 +27,8 @@ public final class EmbeddedKafkaPort {
     private final KafkaProtocol protocol;
 
     public EmbeddedKafkaPort(LeaderWiring leader, Executor workers, MonotonicScheduler timers) {
-        var handlers = KafkaHandlerWiring.handlers(leader.api(), new NoMetadata(), leader.leadership(), timers);
+        var handlers = KafkaHandlerWiring.handlers(
+                leader.api(), new NoMetadata(), leader.leadership(), timers, (call, resource, name) -> 0);
         protocol = new KafkaProtocol(
                 handlers,
                 Optional::empty,

@@ -48,7 +48,7 @@ class KafkaCodecTest {
                 apis.add((KafkaApi<?, ?>) holder.getDeclaredField("API").get(null));
             }
         }
-        assertThat(apis).hasSizeGreaterThanOrEqualTo(14);
+        assertThat(apis).hasSizeGreaterThanOrEqualTo(25);
         return apis;
     }
 

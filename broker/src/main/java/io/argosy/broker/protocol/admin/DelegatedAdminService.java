@@ -1,0 +1,135 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.protocol.common.DelegatedAdmin;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.raft.Membership;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Calls this replica's admin service in process, and that of another broker group through its admin port.
+ *
+ * @param service audits requests, but neither authenticates nor authorizes them
+ */
+record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefinition service, PeerAdminClient peers)
+        implements DelegatedAdmin {
+    @Override
+    public <Q, A> CompletableFuture<A> call(
+            PassedOnBy caller, BrokerGroup target, MethodDescriptor<Q, A> method, Q request) {
+        if (target.name().equals(dependencies.groupName())) {
+            return callInProcess(caller, method, request);
+        }
+        return target.replicas().stream()
+                .filter(Replica::connected)
+                .max(Comparator.comparing(replica -> target.leader().equals(Optional.of(replica.id()))))
+                .map(replica -> peers.delegate(HostPort.parse(replica.adminAddress()), caller, method, request))
+                .orElseGet(() -> CompletableFuture.completedFuture(
+                        AdminResponses.of(method, AdminResponses.noLeader(target.name()))));
+    }
+
+    @SuppressWarnings("unchecked") // Each handler is stored under the name of its own RPC.
+    private <Q, A> CompletableFuture<A> callInProcess(PassedOnBy by, MethodDescriptor<Q, A> method, Q request) {
+        var handler = (ServerCallHandler<Q, A>)
+                service.getMethod(method.getFullMethodName()).getServerCallHandler();
+        var caller = new AdminCaller(
+                by.getUser(),
+                "",
+                by.getAddress(),
+                /* isSecureChannel= */ false,
+                /* isForwarded= */ false,
+                dependencies.authorizer().table());
+        var call = new UnaryCall<>(method);
+        var timeout = dependencies
+                .controls()
+                .timers()
+                .schedule(
+                        PeerAdminClient.TIMEOUT.toNanos(), () -> call.close(Status.DEADLINE_EXCEEDED, new Metadata()));
+        caller.attachTo(Context.ROOT).run(() -> {
+            ServerCall.Listener<Q> listener = handler.startCall(call, new Metadata());
+            listener.onMessage(request);
+            listener.onHalfClose();
+        });
+        return call.response.whenComplete((response, failure) -> timeout.cancel());
+    }
+
+    @Override
+    public TopicDefaults topicDefaults() {
+        return dependencies.leader().topicDefaults();
+    }
+
+    @Override
+    public boolean flushesSynchronously() {
+        return dependencies
+                .node()
+                .status()
+                .membership()
+                .filter(Membership::usesAsyncFlush)
+                .isEmpty();
+    }
+
+    @Override
+    public DiskSpace diskSpace() {
+        var replica = DescribeReplicaResponse.newBuilder();
+        dependencies.replicaStatusContributor().accept(replica);
+        return new DiskSpace(replica.getDiskBytes(), replica.getDiskFreeBytes());
+    }
+
+    @Override
+    public long retainedBytes(int topicId, int queueId) {
+        QueueIndex queues = dependencies.state().queues();
+        return queues.firstMessageAtOrAfter(topicId, queueId, queues.minOffset(topicId, queueId))
+                .map(first -> Math.max(0, queues.cumulativeQueueBytes(topicId, queueId) - first.queueBytesBefore()))
+                .orElse(0L);
+    }
+
+    private static final class UnaryCall<Q, A> extends ServerCall<Q, A> {
+        final CompletableFuture<A> response = new CompletableFuture<>();
+        private final MethodDescriptor<Q, A> method;
+
+        UnaryCall(MethodDescriptor<Q, A> method) {
+            this.method = method;
+        }
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(A message) {
+            response.complete(message);
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (!status.isOk()) {
+                response.completeExceptionally(status.asRuntimeException());
+            }
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<Q, A> getMethodDescriptor() {
+            return method;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package io.argosy.broker.protocol.common;
+
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.grpc.MethodDescriptor;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The admin service, for a protocol whose clients do not sign their requests. The protocol must authenticate the caller
+ * and check its permissions. The service validates a change, applies the user's quotas and records it in the audit log.
+ */
+public interface DelegatedAdmin {
+    /**
+     * Calls the admin service of any broker group. The future completes on any thread, and can fail with a gRPC status.
+     *
+     * @param caller without a user, lists are not filtered
+     */
+    <Q, A> CompletableFuture<A> call(PassedOnBy caller, BrokerGroup target, MethodDescriptor<Q, A> method, Q request);
+
+    TopicDefaults topicDefaults();
+
+    /** Returns whether this broker group acknowledges a message only after fsync. */
+    boolean flushesSynchronously();
+
+    record DiskSpace(long totalBytes, long freeBytes) {}
+
+    /** Describes the disk of this replica. May block on it. */
+    DiskSpace diskSpace();
+
+    /** Returns the size of a queue's retained messages on this replica. May block on the state store. */
+    long retainedBytes(int topicId, int queueId);
+}

@@ -1,0 +1,137 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Decides what a Kafka client may administer. Any permission on a resource allows describing it. A change needs a user
+ * with the manage permission even while access control is off, as in the other protocols.
+ *
+ * @param autoCreates whether a first message creates its topic
+ * @param localAdmin the setting {@code client.kafkaLocalAdmin}
+ */
+record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boolean localAdmin)
+        implements AuthorizedOperations {
+    /** The audit log reserves the empty name for holders of the cluster secret. No user can have this one. */
+    private static final String ANONYMOUS = "(anonymous)";
+
+    // Kafka's operations, as bits.
+    private static final int READ = 1 << 3;
+    private static final int WRITE = 1 << 4;
+    private static final int CREATE = 1 << 5;
+    private static final int DELETE = 1 << 6;
+    private static final int ALTER = 1 << 7;
+    private static final int DESCRIBE = 1 << 8;
+    private static final int DESCRIBE_CONFIGS = 1 << 10;
+    private static final int ALTER_CONFIGS = 1 << 11;
+    private static final int IDEMPOTENT_WRITE = 1 << 12;
+
+    static PassedOnBy auditedCaller(KafkaCall<?> call) {
+        return PassedOnBy.newBuilder()
+                .setUser(userOf(call).isEmpty() ? ANONYMOUS : userOf(call))
+                .setAddress(call.context().address())
+                .build();
+    }
+
+    private static String userOf(KafkaCall<?> call) {
+        return call.context().identity().user();
+    }
+
+    /** Unlike the authorizer's own check, this records no missing permission. */
+    private boolean allows(KafkaCall<?> call, Action action, Resource resource, String name) {
+        AccessTable table = authorizer.table();
+        return table.isAccessControlOff()
+                || table.isAuthorizationLogOnly()
+                || table.allows(userOf(call), AccessPermission.forAction(action, resource, name));
+    }
+
+    boolean mayDescribe(KafkaCall<?> call, Resource resource, String name) {
+        return Stream.of(Action.values()).anyMatch(action -> allows(call, action, resource, name));
+    }
+
+    boolean mayAutoCreate(KafkaCall<?> call, String topic) {
+        return autoCreates.getAsBoolean()
+                && ResourceNames.creatableBySend(topic)
+                && allows(call, Action.PUBLISH, Resource.TOPIC, topic);
+    }
+
+    void requireDescribe(KafkaCall<?> call, Resource resource, String name) {
+        if (!mayDescribe(call, resource, name)) {
+            AccessPermission wanted = AccessPermission.forAction(Action.DESCRIBE, resource, name);
+            throw deny(call, resource, wanted, missingPermissionText(call, wanted));
+        }
+    }
+
+    /** @param change starts the error message, such as "deleting a topic" */
+    void requireManage(KafkaCall<?> call, Resource resource, String name, String change) {
+        AccessPermission wanted = AccessPermission.forAction(Action.MANAGE, resource, name);
+        manageProblem(call, wanted).ifPresent(problem -> {
+            throw deny(call, resource, wanted, change + " is not allowed: " + problem);
+        });
+    }
+
+    private Optional<String> manageProblem(KafkaCall<?> call, AccessPermission wanted) {
+        AccessTable table = authorizer.table();
+        boolean local = authorizer.trustsLocalAddresses() && !call.connection().isRemoteHost();
+        if (userOf(call).isEmpty()) {
+            return localAdmin && local && table.isAccessControlOff()
+                    ? Optional.empty()
+                    : Optional.of(
+                            "the client has not logged in. Use the argosy command, or log in with SASL as a user with the permission to "
+                                    + wanted);
+        }
+        if (!table.allows(userOf(call), wanted)) {
+            return Optional.of(missingPermissionText(call, wanted));
+        }
+        return table.signaturesExpire() && !call.connection().encrypted() && !local
+                ? Optional.of("the request was sent in plaintext. Set security.protocol=SASL_SSL")
+                : Optional.empty();
+    }
+
+    private static String missingPermissionText(KafkaCall<?> call, AccessPermission wanted) {
+        return "user '" + userOf(call) + "' lacks the permission to " + wanted
+                + "; a superuser grants it with 'argosy acl grant " + userOf(call) + " " + wanted.toCliArguments()
+                + "'";
+    }
+
+    private AdminRejection deny(KafkaCall<?> call, Resource resource, AccessPermission wanted, String reason) {
+        KafkaError error = switch (resource) {
+            case TOPIC -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
+            case GROUP -> KafkaError.GROUP_AUTHORIZATION_FAILED;
+            case CLUSTER -> KafkaError.CLUSTER_AUTHORIZATION_FAILED;
+        };
+        var rejection = new AdminRejection(error, reason);
+        String shown = KafkaRequestReporter.printable(wanted.resourceText(), 2 * ResourceNames.TOPIC_CHARS_MAX);
+        authorizer
+                .missingPermissionTracker()
+                .auditor()
+                .recordDenial(auditedCaller(call), call.api.name, shown, rejection.reason);
+        return rejection;
+    }
+
+    @Override
+    public int operations(KafkaCall<?> call, Resource resource, String name) {
+        boolean describes = mayDescribe(call, resource, name);
+        boolean manages = manageProblem(call, AccessPermission.forAction(Action.MANAGE, resource, name))
+                .isEmpty();
+        int read = allows(call, Action.SUBSCRIBE, resource, name) ? READ : 0;
+        return switch (resource) {
+            case CLUSTER -> IDEMPOTENT_WRITE | (describes ? DESCRIBE | DESCRIBE_CONFIGS : 0);
+            case GROUP -> read | (describes ? DESCRIBE : 0) | (manages ? DELETE : 0);
+            case TOPIC ->
+                read
+                        | (allows(call, Action.PUBLISH, resource, name) ? WRITE : 0)
+                        | (mayAutoCreate(call, name) ? CREATE : 0)
+                        | (describes ? DESCRIBE | DESCRIBE_CONFIGS : 0)
+                        | (manages ? CREATE | DELETE | ALTER | ALTER_CONFIGS : 0);
+        };
+    }
+}

@@ -1,0 +1,277 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.Message;
+import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.DelegatedAdmin;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CheckChangesRequest;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PlannedChange;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * One admin request, whose resources succeed or fail independently. Every step runs on a worker thread. The request's own
+ * timeout is ignored: the response always follows the change, so that the client can use the result at once.
+ */
+final class AdminExchange {
+    /** Lets changes share an fsync, without filling the queue of the admin service. */
+    private static final int CONCURRENT_RESOURCES = 8;
+
+    /** No step starts this close to the deadline, because the admin service can take that long. */
+    private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long RESULT_BYTES = 512;
+
+    final BrokerServices services;
+    final DelegatedAdmin admin;
+    final AdminAccess access;
+    final KafkaCall<?> call;
+    private final KafkaError retriableError;
+
+    /** @param retriableError the error for a temporary fault that has changed nothing */
+    AdminExchange(
+            BrokerServices services,
+            DelegatedAdmin admin,
+            AdminAccess access,
+            KafkaCall<?> call,
+            KafkaError retriableError) {
+        this.services = services;
+        this.admin = admin;
+        this.access = access;
+        this.call = call;
+        this.retriableError = retriableError;
+    }
+
+    AdminRejection retriable(String reason) {
+        return new AdminRejection(retriableError, reason);
+    }
+
+    <T, V> CompletableFuture<V> after(CompletableFuture<T> step, Function<T, CompletableFuture<V>> next) {
+        return step.thenComposeAsync(next, call::execute);
+    }
+
+    /** Like {@link #forEach}, but resources with equal keys get a single rejection. */
+    <T, V> CompletableFuture<List<V>> forEachUnique(
+            List<T> resources,
+            Function<T, String> key,
+            Function<T, CompletableFuture<V>> action,
+            BiFunction<T, AdminRejection, V> rejected) {
+        Map<String, List<T>> byKey =
+                resources.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
+        return forEach(
+                List.copyOf(byKey.values()),
+                same -> {
+                    if (same.size() > 1) {
+                        throw new AdminRejection(
+                                KafkaError.INVALID_REQUEST, "a request must name each resource only once");
+                    }
+                    return action.apply(same.get(0));
+                },
+                (same, rejection) -> rejected.apply(same.get(0), rejection));
+    }
+
+    /** Returns a result for each resource, in order. The action may throw an {@link AdminRejection}, or fail with one. */
+    <T, V> CompletableFuture<List<V>> forEach(
+            List<T> resources, Function<T, CompletableFuture<V>> action, BiFunction<T, AdminRejection, V> rejected) {
+        if (resources.size() > CONCURRENT_RESOURCES && !reserveOrClose(RESULT_BYTES * resources.size())) {
+            return completedFuture(List.of());
+        }
+        var batch = new Batch<>(resources, action);
+        batch.advance();
+        return batch.done.thenApply(done -> {
+            boolean anySucceeded = !batch.values.isEmpty();
+            List<V> results = new ArrayList<>();
+            for (int i = 0; i < resources.size(); i++) {
+                AdminRejection rejection = batch.rejections.get(i);
+                results.add(
+                        rejection == null
+                                ? Objects.requireNonNull(batch.values.get(i))
+                                : rejected.apply(resources.get(i), report(rejection, anySucceeded)));
+            }
+            return results;
+        });
+    }
+
+    /** Reserves memory for results. If there is none, closes the connection, because errors would need as much. */
+    boolean reserveOrClose(long bytes) {
+        boolean reserved = call.tryReserveSessionMemory(bytes);
+        if (!reserved) {
+            call.closeConnection("there is no memory for the results; name fewer resources per request");
+        }
+        return reserved;
+    }
+
+    private AdminRejection report(AdminRejection rejection, boolean othersSucceeded) {
+        // After NOT_CONTROLLER, clients repeat the whole request, whose completed parts would then fail.
+        AdminRejection reported = othersSucceeded && rejection.error == KafkaError.NOT_CONTROLLER
+                ? new AdminRejection(KafkaError.REQUEST_TIMED_OUT, rejection.reason)
+                : rejection;
+        // Applications create their topics at every start.
+        if (reported.error != KafkaError.TOPIC_ALREADY_EXISTS) {
+            call.rejected(reported.error, reported.reason);
+        }
+        return reported;
+    }
+
+    /** Works through resources in rounds, between which the workers serve other requests. */
+    private final class Batch<T, V> {
+        final Map<Integer, V> values = new ConcurrentHashMap<>();
+        final Map<Integer, AdminRejection> rejections = new ConcurrentHashMap<>();
+        final CompletableFuture<EmptyResult> done = new CompletableFuture<>();
+        private final List<T> resources;
+        private final Function<T, CompletableFuture<V>> action;
+        private int started;
+
+        Batch(List<T> resources, Function<T, CompletableFuture<V>> action) {
+            this.resources = resources;
+            this.action = action;
+        }
+
+        void advance() {
+            var round = new CompletableFuture<?>[Math.min(CONCURRENT_RESOURCES, resources.size() - started)];
+            Arrays.setAll(round, i -> start(started++));
+            var unused = CompletableFuture.allOf(round)
+                    .whenCompleteAsync(
+                            (ended, failure) -> {
+                                if (failure != null) {
+                                    done.completeExceptionally(failure);
+                                } else if (started < resources.size()) {
+                                    advance();
+                                } else {
+                                    done.complete(EmptyResult.DONE);
+                                }
+                            },
+                            call::execute);
+        }
+
+        private CompletableFuture<?> start(int index) {
+            CompletableFuture<V> result;
+            try {
+                result = action.apply(resources.get(index));
+            } catch (RuntimeException e) {
+                result = CompletableFuture.failedFuture(e);
+            }
+            return result.handle((value, failure) ->
+                    failure == null ? values.put(index, value) : rejections.put(index, AdminRejection.from(failure)));
+        }
+    }
+
+    /** Looks up topics as Metadata does, so the result includes every change that was acknowledged before. */
+    <V> CompletableFuture<V> withTopics(
+            Stream<String> names, List<UUID> ids, Function<TopicLookup, CompletableFuture<V>> next) {
+        var query = new TopicQuery(/* all= */ false, names.distinct().toList(), ids, /* autoCreate= */ false);
+        return services.metadata()
+                .describeTopics(call.context(), query, call::execute)
+                .thenCompose(found -> next.apply(new TopicLookup(this, found)));
+    }
+
+    BrokerGroup ownBrokerGroup() {
+        return services.routes().localBrokerGroups().get(0);
+    }
+
+    /**
+     * Calls the admin service, after the permission check.
+     *
+     * @param errors maps the code of a permanent rejection to its error, or to NONE to get the response anyway
+     */
+    <Q, A extends Message> CompletableFuture<A> send(
+            BrokerGroup target, MethodDescriptor<Q, A> method, Q request, Function<AdminCode, KafkaError> errors) {
+        return sendAs(AdminAccess.auditedCaller(call), target, method, request, errors);
+    }
+
+    <Q, A extends Message> CompletableFuture<A> sendAs(
+            PassedOnBy caller,
+            BrokerGroup target,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Function<AdminCode, KafkaError> errors) {
+        if (call.isCancelled()
+                || call.context().deadlineNanos() - services.timers().nanoTime() < STEP_NANOS) {
+            return CompletableFuture.failedFuture(
+                    retriable("the request ran out of time before this resource; try again"));
+        }
+        return admin.call(caller, target, method, request)
+                .handleAsync(
+                        (response, failure) -> {
+                            if (failure != null) {
+                                Status.Code code = Status.fromThrowable(failure).getCode();
+                                String reason = "broker group " + target.name() + " did not complete the request ("
+                                        + code + "); ";
+                                throw switch (code) {
+                                    case UNAVAILABLE, RESOURCE_EXHAUSTED, UNIMPLEMENTED ->
+                                        retriable(reason + "try again");
+                                    default ->
+                                        new AdminRejection(
+                                                KafkaError.REQUEST_TIMED_OUT, reason + "check whether it took effect");
+                                };
+                            }
+                            var status = (AdminStatus) response.getField(
+                                    response.getDescriptorForType().findFieldByName("status"));
+                            KafkaError error = switch (status.getCode()) {
+                                case ADMIN_CODE_OK -> KafkaError.NONE;
+                                case ADMIN_CODE_NO_LEADER -> retriableError;
+                                case ADMIN_CODE_UNKNOWN_OUTCOME, ADMIN_CODE_INTERNAL -> KafkaError.REQUEST_TIMED_OUT;
+                                default ->
+                                    status.getTemporary() || status.getUnsupported()
+                                            ? retriableError
+                                            : errors.apply(status.getCode());
+                            };
+                            if (error != KafkaError.NONE) {
+                                throw new AdminRejection(error, status.getMessage());
+                            }
+                            return response;
+                        },
+                        call::execute);
+    }
+
+    /** The handlers have validated the values, so another rejection comes from a quota or a limit of the broker group. */
+    static KafkaError topicError(AdminCode code) {
+        return switch (code) {
+            case ADMIN_CODE_NOT_FOUND -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
+            case ADMIN_CODE_ALREADY_EXISTS -> KafkaError.TOPIC_ALREADY_EXISTS;
+            default -> KafkaError.POLICY_VIOLATION;
+        };
+    }
+
+    /** Applies the quotas and limits to a new or changed topic, without changing anything. */
+    CompletableFuture<?> validateTopic(BrokerGroup host, AlterTopicRequest.Builder change) {
+        var request = CheckChangesRequest.newBuilder()
+                .addChanges(PlannedChange.newBuilder().setTopic(change))
+                .build();
+        return send(host, AdminGrpc.getCheckChangesMethod(), request, AdminExchange::topicError)
+                .thenAccept(response -> {
+                    if (response.containsRejections(0)) {
+                        throw new AdminRejection(KafkaError.POLICY_VIOLATION, response.getRejectionsOrThrow(0));
+                    }
+                });
+    }
+
+    CompletableFuture<?> alterTopic(BrokerGroup host, AlterTopicRequest.Builder change, boolean validateOnly) {
+        return validateOnly
+                ? validateTopic(host, change)
+                : send(host, AdminGrpc.getAlterTopicMethod(), change.build(), AdminExchange::topicError);
+    }
+}

@@ -1,0 +1,45 @@
+package io.argosy.broker.protocol.kafka;
+
+import static io.argosy.broker.protocol.kafka.KafkaError.COORDINATOR_NOT_AVAILABLE;
+import static io.argosy.broker.protocol.kafka.KafkaError.NOT_CONTROLLER;
+import static io.argosy.broker.protocol.kafka.KafkaError.NOT_COORDINATOR;
+import static io.argosy.broker.protocol.kafka.KafkaError.REQUEST_TIMED_OUT;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.argosy.broker.protocol.common.BrokerServices;
+import io.argosy.broker.protocol.common.DelegatedAdmin;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Registers the admin requests, each with the error that its clients expect for a temporary fault. */
+record AdminHandlerWiring(
+        KafkaHandlerTable handlers, BrokerServices services, Supplier<DelegatedAdmin> admin, AdminAccess access) {
+    void register() {
+        add(CreateTopics.API, NOT_CONTROLLER, TopicAdminHandler::new, TopicAdminHandler::create);
+        add(CreatePartitions.API, NOT_CONTROLLER, TopicAdminHandler::new, TopicAdminHandler::addPartitions);
+        add(DeleteTopics.API, NOT_CONTROLLER, TopicAdminHandler::new, TopicAdminHandler::delete);
+        add(DescribeLogDirs.API, REQUEST_TIMED_OUT, TopicAdminHandler::new, TopicAdminHandler::describeSizes);
+        add(DescribeConfigs.API, REQUEST_TIMED_OUT, ConfigAdminHandler::new, ConfigAdminHandler::describe);
+        add(AlterConfigs.API, NOT_CONTROLLER, ConfigAdminHandler::new, ConfigAdminHandler::replace);
+        add(IncrementalAlterConfigs.API, NOT_CONTROLLER, ConfigAdminHandler::new, ConfigAdminHandler::change);
+        add(ListGroups.API, COORDINATOR_NOT_AVAILABLE, GroupAdminHandler::new, GroupAdminHandler::list);
+        add(DescribeGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::describe);
+        add(DeleteGroups.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::delete);
+        add(OffsetDelete.API, NOT_COORDINATOR, GroupAdminHandler::new, GroupAdminHandler::deleteOffsets);
+    }
+
+    private <H, Q, R> void add(
+            KafkaApi<Q, R> api,
+            KafkaError retriableError,
+            Function<AdminExchange, H> handler,
+            BiFunction<H, Q, CompletableFuture<R>> method) {
+        handlers.add(api, (request, call) -> {
+            var exchange = new AdminExchange(services, admin.get(), access, call, retriableError);
+            call.respondWhenDone(
+                    exchange.after(completedFuture(request), body -> method.apply(handler.apply(exchange), body)),
+                    Function.identity());
+        });
+    }
+}

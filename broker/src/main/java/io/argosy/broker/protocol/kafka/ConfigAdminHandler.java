@@ -1,0 +1,171 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.argosy.broker.api.ClusterMetadataApi.Cluster;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.protocol.kafka.TopicConfigs.Config;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles DescribeConfigs, AlterConfigs and IncrementalAlterConfigs, on any replica. */
+record ConfigAdminHandler(AdminExchange exchange) {
+    private static final byte TOPIC = 2;
+    private static final byte BROKER = 4;
+
+    CompletableFuture<DescribeConfigs.Response> describe(DescribeConfigs.Request request) {
+        return exchange.withTopics(
+                        request.resources().stream()
+                                .filter(resource -> resource.resourceType() == TOPIC)
+                                .map(DescribeConfigs.Resource::resourceName),
+                        List.of(),
+                        topics -> exchange.forEach(
+                                request.resources(),
+                                resource -> configsOf(resource, topics)
+                                        .thenApply(configs -> described(request, resource, configs)),
+                                (resource, rejection) -> new DescribeConfigs.Result(
+                                        rejection.error,
+                                        rejection.reason,
+                                        resource.resourceType(),
+                                        resource.resourceName(),
+                                        List.of())))
+                .thenApply(results -> new DescribeConfigs.Response(0, results));
+    }
+
+    private CompletableFuture<List<Config>> configsOf(DescribeConfigs.Resource resource, TopicLookup topics) {
+        String name = resource.resourceName();
+        if (isBroker(resource.resourceType(), name, topics.cluster)) {
+            // The empty name asks for the defaults that were changed at run time.
+            return completedFuture(
+                    name.isEmpty()
+                            ? List.of()
+                            : configsIn(exchange.ownBrokerGroup()).ofBroker());
+        }
+        BrokerGroup host =
+                topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
+        return retentionMillis(host, name).thenApply(configsIn(host)::ofTopic);
+    }
+
+    private CompletableFuture<Long> retentionMillis(BrokerGroup host, String topic) {
+        if (host.name().equals(exchange.services.group())) {
+            return completedFuture(exchange.services
+                    .topics()
+                    .topic(topic)
+                    .orElseThrow(() -> TopicLookup.unknown(topic))
+                    .retention()
+                    .toMillis());
+        }
+        var request = DescribeTopicRequest.newBuilder().setName(topic).build();
+        return exchange.send(host, AdminGrpc.getDescribeTopicMethod(), request, AdminExchange::topicError)
+                .thenApply(response -> response.getTopic().getRetentionMillis());
+    }
+
+    private TopicConfigs configsIn(BrokerGroup group) {
+        return new TopicConfigs(exchange.admin, group.replicas().size());
+    }
+
+    /** Returns false for a topic, and throws unless the resource is otherwise a broker that the caller may describe here. */
+    private boolean isBroker(byte type, String name, Cluster cluster) {
+        if (type == TOPIC) {
+            return false;
+        }
+        if (type != BROKER) {
+            throw new AdminRejection(KafkaError.INVALID_REQUEST, "only topics and brokers have Kafka settings");
+        }
+        exchange.access.requireDescribe(exchange.call, Resource.CLUSTER, "");
+        if (!name.isEmpty()
+                && Stream.concat(cluster.liveNodes().stream(), cluster.offlineNodes().stream())
+                        .noneMatch(node -> name.equals(Integer.toString(node.id())))) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_REQUEST, "name a broker by its node ID, and send the request to that broker");
+        }
+        return true;
+    }
+
+    private static DescribeConfigs.Result described(
+            DescribeConfigs.Request request, DescribeConfigs.Resource resource, List<Config> configs) {
+        List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
+        List<DescribeConfigs.Config> selected = configs.stream()
+                .filter(config -> keys.isEmpty() || keys.contains(config.name()))
+                .map(config -> new DescribeConfigs.Config(
+                        config.name(),
+                        config.value(),
+                        /* readOnly= */ resource.resourceType() == BROKER,
+                        config.source(),
+                        /* isSensitive= */ false,
+                        request.includeSynonyms()
+                                ? List.of(new DescribeConfigs.Synonym(config.name(), config.value(), config.source()))
+                                : List.of(),
+                        config.type(),
+                        request.includeDocumentation() ? config.explanation() : null))
+                .toList();
+        return new DescribeConfigs.Result(
+                KafkaError.NONE, "", resource.resourceType(), resource.resourceName(), selected);
+    }
+
+    CompletableFuture<AlterConfigs.Response> replace(AlterConfigs.Request request) {
+        var resources = request.resources().stream()
+                .map(resource -> new IncrementalAlterConfigs.Resource(
+                        resource.resourceType(), resource.resourceName(), TopicConfigs.asChanges(resource.configs())))
+                .toList();
+        return alter(new IncrementalAlterConfigs.Request(resources, request.validateOnly()), /* resetsOthers= */ true);
+    }
+
+    CompletableFuture<AlterConfigs.Response> change(IncrementalAlterConfigs.Request request) {
+        return alter(request, /* resetsOthers= */ false);
+    }
+
+    private CompletableFuture<AlterConfigs.Response> alter(
+            IncrementalAlterConfigs.Request request, boolean resetsOthers) {
+        return exchange.withTopics(
+                        request.resources().stream()
+                                .filter(resource -> resource.resourceType() == TOPIC)
+                                .map(IncrementalAlterConfigs.Resource::resourceName),
+                        List.of(),
+                        topics -> exchange.forEachUnique(
+                                request.resources(),
+                                resource -> resource.resourceType() + ":" + resource.resourceName(),
+                                resource -> alter(resource, topics, resetsOthers, request.validateOnly())
+                                        .thenApply(done -> altered(resource, KafkaError.NONE, null)),
+                                (resource, rejection) -> altered(resource, rejection.error, rejection.reason)))
+                .thenApply(results -> new AlterConfigs.Response(0, results));
+    }
+
+    private static AlterConfigs.Result altered(
+            IncrementalAlterConfigs.Resource resource, KafkaError error, @Nullable String reason) {
+        return new AlterConfigs.Result(error, reason, resource.resourceType(), resource.resourceName());
+    }
+
+    private CompletableFuture<?> alter(
+            IncrementalAlterConfigs.Resource resource, TopicLookup topics, boolean resetsOthers, boolean validateOnly) {
+        String name = resource.resourceName();
+        if (isBroker(resource.resourceType(), name, topics.cluster)) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_CONFIG,
+                    "Kafka clients cannot change a broker's settings; edit its configuration file");
+        }
+        exchange.access.requireManage(exchange.call, Resource.TOPIC, name, "changing a topic's settings");
+        TopicConfigs.requireWellFormed(resource.configs());
+        BrokerGroup host =
+                topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
+        TopicConfigs configs = configsIn(host);
+        TopicConfigs.Update update = configs.parse(resource.configs());
+        if (!validateOnly) {
+            update.logIgnored(name);
+        }
+        if (update.retentionMillis().isEmpty() && !resetsOthers) {
+            return completedFuture(EmptyResult.DONE);
+        }
+        long retention = update.retentionMillis().orElse(configs.defaultRetentionMillis());
+        return exchange.alterTopic(
+                host, AlterTopicRequest.newBuilder().setName(name).setRetentionMillis(retention), validateOnly);
+    }
+}

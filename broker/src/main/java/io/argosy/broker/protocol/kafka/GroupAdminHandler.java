@@ -1,0 +1,329 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
+import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteGroupResponse;
+import io.argosy.proto.v1.DeleteOffsetsRequest;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Handles ListGroups, DescribeGroups, DeleteGroups and OffsetDelete, on the coordinator. Offsets are stored with their
+ * topic, so a consumer group without members may exist only in other broker groups.
+ */
+record GroupAdminHandler(AdminExchange exchange) {
+    private static final String TYPE = "classic";
+    private static final String STABLE = "Stable";
+    private static final int PAGE_SIZE = 10_000;
+
+    /** Clients ask every node, and concatenate the lists. */
+    CompletableFuture<ListGroups.Response> list(ListGroups.Request request) {
+        return exchange.after(exchange.services.metadata().describeCluster(), cluster -> {
+                    if (cluster.leader().isEmpty()) {
+                        throw exchange.retriable("no replica coordinates the consumer groups; try again");
+                    }
+                    return findGroups(Optional.empty());
+                })
+                .handle((groups, failure) -> {
+                    if (failure == null) {
+                        return new ListGroups.Response(
+                                0,
+                                KafkaError.NONE,
+                                groups.map(found -> select(request, found)).orElse(List.of()));
+                    }
+                    return new ListGroups.Response(
+                            0,
+                            exchange.call.rejected(
+                                    KafkaError.COORDINATOR_NOT_AVAILABLE, AdminRejection.from(failure).reason),
+                            List.of());
+                });
+    }
+
+    private List<ListGroups.Group> select(ListGroups.Request request, Map<String, GroupGeneration> groups) {
+        Predicate<String> states = filter(request.statesFilter());
+        Predicate<String> types = filter(request.typesFilter());
+        return groups.entrySet().stream()
+                .map(group -> new ListGroups.Group(
+                        group.getKey(), group.getValue().protocolType(), stateOf(group.getValue()), TYPE))
+                .filter(group -> states.test(group.groupState())
+                        && types.test(TYPE)
+                        && exchange.access.mayDescribe(exchange.call, Resource.GROUP, group.groupId()))
+                .toList();
+    }
+
+    private static Predicate<String> filter(List<String> values) {
+        Set<String> accepted = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        accepted.addAll(values);
+        return value -> accepted.isEmpty() || accepted.contains(value);
+    }
+
+    private static String stateOf(GroupGeneration group) {
+        return switch (group.phase()) {
+            case STABLE -> group.members().isEmpty() ? "Empty" : STABLE;
+            case JOINING -> "PreparingRebalance";
+            case ASSIGNING -> "CompletingRebalance";
+        };
+    }
+
+    /** Finds the named consumer groups, or all of them. The result is empty if this replica is not the coordinator. */
+    private CompletableFuture<Optional<Map<String, GroupGeneration>>> findGroups(Optional<Set<String>> names) {
+        return exchange.after(exchange.services.api().groups().inspect(names), coordinated -> {
+            if (coordinated.isEmpty()) {
+                return completedFuture(coordinated);
+            }
+            Map<String, GroupGeneration> groups = new ConcurrentSkipListMap<>(coordinated.get());
+            boolean complete = names.filter(groups.keySet()::containsAll).isPresent();
+            // As in Kafka, a list lacks the consumer groups of unavailable brokers.
+            var lookups = exchange.services.routes().remoteBrokerGroups().stream()
+                    .filter(other -> !complete && (other.available() || names.isPresent()))
+                    .map(other -> forEachGroupIn(other, "", name -> groups.putIfAbsent(name, GroupGeneration.NONE)));
+            return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+                    .thenApply(done -> {
+                        groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
+                        return Optional.of(groups);
+                    });
+        });
+    }
+
+    private CompletableFuture<EmptyResult> forEachGroupIn(BrokerGroup other, String after, Consumer<String> action) {
+        var request = ListGroupsRequest.newBuilder()
+                .setAfter(after)
+                .setLimit(PAGE_SIZE)
+                .build();
+        return exchange.sendAs(
+                        PassedOnBy.getDefaultInstance(),
+                        other,
+                        AdminGrpc.getListGroupsMethod(),
+                        request,
+                        any -> KafkaError.NOT_COORDINATOR)
+                .thenCompose(page -> {
+                    page.getGroupsList().forEach(action);
+                    return page.getMore()
+                            ? forEachGroupIn(other, page.getGroups(page.getGroupsCount() - 1), action)
+                            : completedFuture(EmptyResult.DONE);
+                });
+    }
+
+    /** Starts one lookup for all names that the caller may see, and returns the access to its result. */
+    private Function<String, CompletableFuture<Optional<GroupGeneration>>> lookUp(List<String> names) {
+        var found = findGroups(Optional.of(names.stream()
+                .filter(name -> exchange.access.mayDescribe(exchange.call, Resource.GROUP, name))
+                .collect(Collectors.toSet())));
+        return name -> found.thenApply(groups ->
+                Optional.ofNullable(groups.orElseThrow(() -> exchange.retriable("another replica is the coordinator"))
+                        .get(name)));
+    }
+
+    CompletableFuture<DescribeGroups.Response> describe(DescribeGroups.Request request) {
+        var groups = lookUp(request.groups());
+        // A request can repeat the name of a large consumer group, so its members are converted once.
+        Map<String, CompletableFuture<DescribeGroups.Group>> described = new HashMap<>();
+        return exchange.forEach(
+                        request.groups(),
+                        name -> {
+                            exchange.access.requireDescribe(exchange.call, Resource.GROUP, name);
+                            int operations = exchange.access.ifRequested(
+                                    request.includeAuthorizedOperations(), exchange.call, Resource.GROUP, name);
+                            return described.computeIfAbsent(
+                                    name,
+                                    groups.andThen(
+                                            lookup -> lookup.thenApply(found -> describe(name, found, operations))));
+                        },
+                        (name, rejection) -> new DescribeGroups.Group(
+                                rejection.error, name, "", "", "", List.of(), AuthorizedOperations.NOT_REPORTED))
+                .thenApply(results -> new DescribeGroups.Response(0, results));
+    }
+
+    private DescribeGroups.Group describe(String name, Optional<GroupGeneration> found, int operations) {
+        String state = found.map(GroupAdminHandler::stateOf).orElse("Dead");
+        GroupGeneration group = found.orElse(GroupGeneration.NONE);
+        boolean stable = state.equals(STABLE);
+        List<DescribeGroups.Member> members = new ArrayList<>();
+        for (GroupGeneration.Member member : group.members()) {
+            GroupGeneration.Profile profile = member.profile();
+            boolean detailed = profile.topics().stream().noneMatch(topic -> isHidden(topic, name));
+            ByteString subscription = profile.protocols().stream()
+                    .filter(protocol -> detailed && stable && protocol.name().equals(group.protocol()))
+                    .map(GroupGeneration.Protocol::metadata)
+                    .findFirst()
+                    .orElse(ByteString.EMPTY);
+            members.add(new DescribeGroups.Member(
+                    member.id(),
+                    member.instanceId().isEmpty() ? null : member.instanceId(),
+                    profile.clientName(),
+                    "/" + HostPortFormat.host(profile.address()),
+                    subscription,
+                    detailed ? member.assignment() : ByteString.EMPTY));
+        }
+        return new DescribeGroups.Group(
+                KafkaError.NONE,
+                name,
+                state,
+                group.protocolType(),
+                stable ? group.protocol() : "",
+                members,
+                operations);
+    }
+
+    /** A member can read a topic of another namespace, whose name the caller must not learn. */
+    private boolean isHidden(String topic, String group) {
+        return !Namespaces.prefixOf(topic).equals(Namespaces.prefixOf(group))
+                && !exchange.access.mayDescribe(exchange.call, Resource.TOPIC, topic);
+    }
+
+    CompletableFuture<DeleteGroups.Response> delete(DeleteGroups.Request request) {
+        var groups = lookUp(request.groupsNames());
+        return exchange.forEach(
+                        request.groupsNames().stream().distinct().toList(),
+                        name -> {
+                            exchange.access.requireManage(
+                                    exchange.call, Resource.GROUP, name, "deleting a consumer group");
+                            return groups.apply(name).thenCompose(found -> delete(name, require(name, found)));
+                        },
+                        (name, rejection) -> new DeleteGroups.Result(name, rejection.error))
+                .thenApply(results -> new DeleteGroups.Response(0, results));
+    }
+
+    private CompletableFuture<DeleteGroups.Result> delete(String name, GroupGeneration group) {
+        if (!group.members().isEmpty()) {
+            throw hasMembers(name);
+        }
+        List<BrokerGroup> others = exchange.services.routes().remoteBrokerGroups();
+        if (!others.stream().allMatch(BrokerGroup::available)) {
+            throw exchange.retriable(
+                    "an unavailable broker group may have offsets of consumer group " + name + "; try again");
+        }
+        // The coordinator goes first, because only it can reject a member that has just joined.
+        CompletableFuture<?> deleted = deleteIn(exchange.ownBrokerGroup(), name);
+        for (BrokerGroup other : others) {
+            deleted = deleted.thenCompose(done -> deleteIn(other, name));
+        }
+        return deleted.thenApply(done -> new DeleteGroups.Result(name, KafkaError.NONE));
+    }
+
+    private CompletableFuture<DeleteGroupResponse> deleteIn(BrokerGroup host, String name) {
+        return exchange.send(
+                host,
+                AdminGrpc.getDeleteGroupMethod(),
+                DeleteGroupRequest.newBuilder().setName(name).build(),
+                unlessMissing(KafkaError.NON_EMPTY_GROUP));
+    }
+
+    private static Function<AdminCode, KafkaError> unlessMissing(KafkaError error) {
+        return code -> code == AdminCode.ADMIN_CODE_NOT_FOUND ? KafkaError.NONE : error;
+    }
+
+    private static GroupGeneration require(String name, Optional<GroupGeneration> found) {
+        return found.orElseThrow(
+                () -> new AdminRejection(KafkaError.GROUP_ID_NOT_FOUND, "there is no consumer group " + name));
+    }
+
+    private static AdminRejection hasMembers(String name) {
+        return new AdminRejection(
+                KafkaError.NON_EMPTY_GROUP, "consumer group " + name + " has members; stop them first");
+    }
+
+    CompletableFuture<OffsetDelete.Response> deleteOffsets(OffsetDelete.Request request) {
+        List<String> names = List.of(request.groupId());
+        return exchange.forEach(
+                        names,
+                        name -> {
+                            exchange.access.requireManage(exchange.call, Resource.GROUP, name, "deleting offsets");
+                            if (name.isEmpty()) {
+                                throw new AdminRejection(
+                                        KafkaError.INVALID_GROUP_ID, "the consumer group must not be blank");
+                            }
+                            return lookUp(names)
+                                    .apply(name)
+                                    .thenCompose(found -> deleteOffsets(request, require(name, found)));
+                        },
+                        (name, rejection) -> new OffsetDelete.Response(rejection.error, 0, List.of()))
+                .thenApply(responses -> responses.get(0));
+    }
+
+    private CompletableFuture<OffsetDelete.Response> deleteOffsets(
+            OffsetDelete.Request request, GroupGeneration group) {
+        // The subscriptions of other kinds of members are opaque.
+        if (!group.members().isEmpty() && !group.protocolType().equals("consumer")) {
+            throw hasMembers(request.groupId());
+        }
+        Set<String> subscribed = group.members().stream()
+                .flatMap(member -> member.profile().topics().stream())
+                .collect(Collectors.toSet());
+        return exchange.withTopics(
+                        request.topics().stream().map(OffsetDelete.RequestTopic::name),
+                        List.of(),
+                        topics -> exchange.forEach(
+                                request.topics(),
+                                named -> deleteOffsets(
+                                        request.groupId(), named, topics.require(named.name()), subscribed),
+                                (named, rejection) -> {
+                                    if (rejection.error == KafkaError.NOT_COORDINATOR) {
+                                        throw rejection; // Clients retry it only as the error of the whole request.
+                                    }
+                                    return result(named, index -> rejection.error);
+                                }))
+                .thenApply(results -> new OffsetDelete.Response(KafkaError.NONE, 0, results));
+    }
+
+    private CompletableFuture<OffsetDelete.ResponseTopic> deleteOffsets(
+            String group, OffsetDelete.RequestTopic named, HostedTopic topic, Set<String> subscribed) {
+        if (subscribed.contains(topic.name())) {
+            throw new AdminRejection(
+                    KafkaError.GROUP_SUBSCRIBED_TO_TOPIC,
+                    "consumer group " + group + " is reading topic " + topic.name() + "; stop its consumers first");
+        }
+        IntPredicate exists = index -> index >= 0 && index < topic.queueCount();
+        var request = DeleteOffsetsRequest.newBuilder().setGroup(group).setTopic(topic.name());
+        named.partitions().stream()
+                .mapToInt(OffsetDelete.RequestPartition::partitionIndex)
+                .filter(exists)
+                .forEach(request::addQueueIds);
+        var result =
+                result(named, index -> exists.test(index) ? KafkaError.NONE : KafkaError.UNKNOWN_TOPIC_OR_PARTITION);
+        return request.getQueueIdsCount() == 0
+                ? completedFuture(result)
+                : exchange.send(
+                                topic.host(),
+                                AdminGrpc.getDeleteOffsetsMethod(),
+                                request.build(),
+                                unlessMissing(KafkaError.GROUP_SUBSCRIBED_TO_TOPIC))
+                        .thenApply(done -> result);
+    }
+
+    private static OffsetDelete.ResponseTopic result(OffsetDelete.RequestTopic topic, IntFunction<KafkaError> errors) {
+        return new OffsetDelete.ResponseTopic(
+                topic.name(),
+                topic.partitions().stream()
+                        .map(OffsetDelete.RequestPartition::partitionIndex)
+                        .map(index -> new OffsetDelete.ResponsePartition(index, errors.apply(index)))
+                        .toList());
+    }
+}

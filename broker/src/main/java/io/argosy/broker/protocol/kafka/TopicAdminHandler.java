@@ -1,0 +1,244 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles CreateTopics, DeleteTopics, CreatePartitions and DescribeLogDirs, on any replica. */
+record TopicAdminHandler(AdminExchange exchange) {
+    static final UUID NO_ID = new UUID(0, 0);
+
+    private static final short UNSPECIFIED = -1;
+    private static final long PARTITION_BYTES = 48;
+
+    /** Stands for the data directory, whose path is no concern of clients. */
+    private static final String LOG_DIRECTORY = "argosy";
+
+    CompletableFuture<CreateTopics.Response> create(CreateTopics.Request request) {
+        return exchange.withTopics(
+                        request.topics().stream().map(CreateTopics.RequestTopic::name),
+                        List.of(),
+                        topics -> exchange.forEachUnique(
+                                request.topics(),
+                                CreateTopics.RequestTopic::name,
+                                topic -> create(topic, topics, request.validateOnly()),
+                                (topic, rejection) -> new CreateTopics.Result(
+                                        topic.name(),
+                                        NO_ID,
+                                        rejection.error,
+                                        rejection.reason,
+                                        UNSPECIFIED,
+                                        UNSPECIFIED,
+                                        List.of())))
+                .thenApply(results -> new CreateTopics.Response(0, results));
+    }
+
+    private CompletableFuture<CreateTopics.Result> create(
+            CreateTopics.RequestTopic topic, TopicLookup topics, boolean validateOnly) {
+        String name = topic.name();
+        if (!exchange.access.mayAutoCreate(exchange.call, name)) {
+            requireManage(name, "creating a topic");
+        }
+        if (topics.find(name).isPresent()) {
+            throw new AdminRejection(KafkaError.TOPIC_ALREADY_EXISTS, "topic " + name + " already exists");
+        }
+        if (!ResourceNames.creatableBySend(name)) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_TOPIC_EXCEPTION, "only the broker creates retry and dead-letter topics");
+        }
+        BrokerGroup host = topics.hostForNewTopic(name);
+        short replicas = (short) host.replicas().size();
+        requireNoAssignments(topic.assignments());
+        if (topic.replicationFactor() != UNSPECIFIED
+                && (topic.replicationFactor() < 1 || topic.replicationFactor() > replicas)) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_REPLICATION_FACTOR,
+                    "the replication factor must be from 1 to " + replicas
+                            + ", the number of replicas that store every topic");
+        }
+        TopicDefaults defaults = exchange.admin.topicDefaults();
+        int defaultCount = defaults.autoCreate().queueCount();
+        int count = topic.numPartitions() == UNSPECIFIED ? defaultCount : topic.numPartitions();
+        requirePartitionCount(count, TopicLimits.QUEUES_MIN, "a topic");
+        var configs = new TopicConfigs(exchange.admin, replicas);
+        TopicConfigs.Update update = configs.parse(TopicConfigs.asChanges(topic.configs()));
+        long retention = update.retentionMillis().orElse(configs.defaultRetentionMillis());
+        if (count > Math.max(defaultCount, TopicLimits.PRODUCER_QUEUES_MAX)) {
+            requireManage(name, "creating more than " + TopicLimits.PRODUCER_QUEUES_MAX + " partitions");
+        }
+        if (retention != configs.defaultRetentionMillis()) {
+            requireManage(name, "setting retention.ms");
+        }
+        Function<UUID, CreateTopics.Result> result = id -> new CreateTopics.Result(
+                name,
+                id,
+                KafkaError.NONE,
+                null,
+                count,
+                replicas,
+                configs.ofTopic(retention).stream()
+                        .map(config ->
+                                new CreateTopics.Config(config.name(), config.value(), false, config.source(), false))
+                        .toList());
+        if (validateOnly) {
+            return exchange.validateTopic(
+                            host, AlterTopicRequest.newBuilder().setName(name).setQueueCount(count))
+                    .thenApply(valid -> result.apply(NO_ID));
+        }
+        var creation = CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(count)
+                .setRetentionMillis(update.retentionMillis().orElse(0));
+        return exchange.send(host, AdminGrpc.getCreateTopicMethod(), creation.build(), AdminExchange::topicError)
+                .thenApply(created -> {
+                    update.logIgnored(name);
+                    return result.apply(host.groupUuid()
+                            .map(group -> ClusterMetadataApi.topicUuid(
+                                    group, created.getTopic().getTopicId()))
+                            .orElse(NO_ID));
+                });
+    }
+
+    private void requireManage(String topic, String change) {
+        exchange.access.requireManage(exchange.call, Resource.TOPIC, topic, change);
+    }
+
+    private static void requireNoAssignments(@Nullable List<?> assignments) {
+        if (assignments != null && !assignments.isEmpty()) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_REPLICA_ASSIGNMENT,
+                    "every replica of a broker group stores every partition; remove the replica assignment");
+        }
+    }
+
+    private static void requirePartitionCount(int count, int min, String subject) {
+        if (count < min || count > TopicLimits.QUEUES_MAX) {
+            throw new AdminRejection(
+                    KafkaError.INVALID_PARTITIONS,
+                    subject + " must get " + min + " to " + TopicLimits.QUEUES_MAX + " partitions in total, not "
+                            + count);
+        }
+    }
+
+    CompletableFuture<CreatePartitions.Response> addPartitions(CreatePartitions.Request request) {
+        return exchange.withTopics(
+                        request.topics().stream().map(CreatePartitions.RequestTopic::name),
+                        List.of(),
+                        topics -> exchange.forEachUnique(
+                                request.topics(),
+                                CreatePartitions.RequestTopic::name,
+                                topic -> addPartitions(topic, topics, request.validateOnly()),
+                                (topic, rejection) ->
+                                        new CreatePartitions.Result(topic.name(), rejection.error, rejection.reason)))
+                .thenApply(results -> new CreatePartitions.Response(0, results));
+    }
+
+    private CompletableFuture<CreatePartitions.Result> addPartitions(
+            CreatePartitions.RequestTopic wanted, TopicLookup topics, boolean validateOnly) {
+        requireManage(wanted.name(), "adding partitions");
+        HostedTopic topic = topics.require(wanted.name());
+        requirePartitionCount(
+                wanted.count(), topic.queueCount() + 1, "topic " + topic.name() + " can only grow, so it");
+        requireNoAssignments(wanted.assignments());
+        var change = AlterTopicRequest.newBuilder().setName(topic.name()).setQueueCount(wanted.count());
+        return exchange.alterTopic(topic.host(), change, validateOnly)
+                .thenApply(done -> new CreatePartitions.Result(topic.name(), KafkaError.NONE, null));
+    }
+
+    CompletableFuture<DeleteTopics.Response> delete(DeleteTopics.Request request) {
+        List<DeleteTopics.RequestTopic> named = Stream.concat(
+                        request.topics().stream(),
+                        request.topicNames().stream().map(name -> new DeleteTopics.RequestTopic(name, NO_ID)))
+                .toList();
+        return exchange.withTopics(
+                        named.stream().flatMap(topic -> Stream.ofNullable(topic.name())),
+                        named.stream()
+                                .map(DeleteTopics.RequestTopic::topicId)
+                                .filter(id -> !id.equals(NO_ID))
+                                .toList(),
+                        topics -> exchange.forEachUnique(
+                                named,
+                                topic -> topic.topicId() + topic.name(),
+                                topic -> delete(topic, topics),
+                                (topic, rejection) -> new DeleteTopics.Result(
+                                        topic.name(), topic.topicId(), rejection.error, rejection.reason)))
+                .thenApply(results -> new DeleteTopics.Response(0, results));
+    }
+
+    private CompletableFuture<DeleteTopics.Result> delete(DeleteTopics.RequestTopic named, TopicLookup topics) {
+        if ((named.name() == null) == named.topicId().equals(NO_ID)) {
+            throw new AdminRejection(KafkaError.INVALID_REQUEST, "give either the name or the ID of a topic");
+        }
+        String name = named.name() == null ? topics.require(named.topicId()).name() : named.name();
+        requireManage(name, "deleting a topic");
+        HostedTopic topic = topics.require(name);
+        var deletion = DeleteTopicRequest.newBuilder().setName(name).build();
+        return exchange.send(topic.host(), AdminGrpc.getDeleteTopicMethod(), deletion, AdminExchange::topicError)
+                .thenApply(done -> new DeleteTopics.Result(name, topic.id(), KafkaError.NONE, null));
+    }
+
+    CompletableFuture<DescribeLogDirs.Response> describeSizes(DescribeLogDirs.Request request) {
+        try {
+            exchange.access.requireDescribe(exchange.call, Resource.CLUSTER, "");
+        } catch (AdminRejection rejection) {
+            return completedFuture(new DescribeLogDirs.Response(
+                    0, exchange.call.rejected(rejection.error, rejection.reason), List.of()));
+        }
+        Map<String, Set<Integer>> wanted = new HashMap<>();
+        if (request.topics() != null) {
+            request.topics()
+                    .forEach(topic -> wanted.computeIfAbsent(topic.topic(), name -> new TreeSet<>())
+                            .addAll(topic.partitions()));
+        }
+        Function<TopicView, IntStream> partitions = topic -> request.topics() == null
+                ? IntStream.range(0, topic.queueCount())
+                : wanted.getOrDefault(topic.name(), Set.of()).stream()
+                        .mapToInt(Integer::intValue)
+                        .filter(topic::hasQueue);
+        List<TopicView> topics = exchange.services.topics().all().stream()
+                .filter(topic -> partitions.apply(topic).findAny().isPresent()
+                        && exchange.access.mayDescribe(exchange.call, Resource.TOPIC, topic.name()))
+                .toList();
+        var disk = exchange.admin.diskSpace();
+        boolean fits = exchange.reserveOrClose(PARTITION_BYTES
+                * topics.stream().map(partitions).mapToLong(IntStream::count).sum());
+        return exchange.forEach(
+                        fits ? topics : List.<TopicView>of(),
+                        topic -> completedFuture(sizes(topic, partitions.apply(topic))),
+                        (topic, rejection) -> sizes(topic, IntStream.empty()))
+                .thenApply(sizes -> new DescribeLogDirs.Directory(
+                        KafkaError.NONE, LOG_DIRECTORY, sizes, disk.totalBytes(), disk.freeBytes()))
+                .thenApply(directory -> new DescribeLogDirs.Response(0, KafkaError.NONE, List.of(directory)));
+    }
+
+    private DescribeLogDirs.ResponseTopic sizes(TopicView topic, IntStream partitions) {
+        return new DescribeLogDirs.ResponseTopic(
+                topic.name(),
+                partitions
+                        .mapToObj(index -> new DescribeLogDirs.ResponsePartition(
+                                index, exchange.admin.retainedBytes(topic.topicId(), index), 0, false))
+                        .toList());
+    }
+}

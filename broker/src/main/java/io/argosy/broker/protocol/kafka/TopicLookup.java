@@ -1,0 +1,102 @@
+package io.argosy.broker.protocol.kafka;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ClusterMetadataApi.Cluster;
+import io.argosy.broker.api.ClusterMetadataApi.Description;
+import io.argosy.broker.api.ClusterMetadataApi.Topic;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.TopicPlacementPolicy;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The topics that an admin request names. Every method can throw an {@link AdminRejection}. */
+final class TopicLookup {
+    record HostedTopic(String name, UUID id, int queueCount, BrokerGroup host) {}
+
+    final Cluster cluster;
+    private final AdminExchange exchange;
+    private final Map<String, Topic> byName = new HashMap<>();
+    private final Map<UUID, Topic> byId = new HashMap<>();
+    private final List<BrokerGroup> brokerGroups;
+
+    TopicLookup(AdminExchange exchange, Description description) {
+        this.exchange = exchange;
+        this.cluster = description.cluster();
+        this.brokerGroups = exchange.services.routes().allBrokerGroups();
+        for (Topic topic : description.topics()) {
+            topic.name().ifPresent(name -> byName.put(name, topic));
+            topic.uuid().ifPresent(id -> byId.put(id, topic));
+        }
+    }
+
+    /** Returns empty only if the topic is known not to exist. */
+    Optional<HostedTopic> find(String name) {
+        return resolve(Objects.requireNonNull(byName.get(name)));
+    }
+
+    /** Unlike {@link #find}, this treats an illegal name as unknown, as Kafka does when it deletes or grows a topic. */
+    HostedTopic require(String name) {
+        return Optional.of(name)
+                .filter(any -> ResourceNames.topicNameError(name).isEmpty())
+                .flatMap(this::find)
+                .orElseThrow(() -> unknown(name));
+    }
+
+    static AdminRejection unknown(String name) {
+        return new AdminRejection(KafkaError.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + name);
+    }
+
+    /** A topic that the caller may not see is unknown. */
+    HostedTopic require(UUID id) {
+        return Optional.ofNullable(byId.get(id))
+                .filter(topic -> topic.error()
+                        .filter(error -> error.code() == ErrorCode.FORBIDDEN)
+                        .isEmpty())
+                .flatMap(this::resolve)
+                .orElseThrow(() -> new AdminRejection(KafkaError.UNKNOWN_TOPIC_ID, "there is no topic with this ID"));
+    }
+
+    private Optional<HostedTopic> resolve(Topic topic) {
+        BrokerError error = topic.error().orElse(null);
+        if (error == null) {
+            return Optional.of(new HostedTopic(
+                    topic.name().orElseThrow(),
+                    topic.uuid().orElse(TopicAdminHandler.NO_ID),
+                    topic.queueCount(),
+                    hostOf(topic)));
+        }
+        return switch (error.code()) {
+            case TOPIC_NOT_FOUND -> Optional.empty();
+            case ILLEGAL_TOPIC -> throw new AdminRejection(KafkaError.INVALID_TOPIC_EXCEPTION, error.text());
+            case UNAUTHORIZED, FORBIDDEN ->
+                throw new AdminRejection(KafkaError.TOPIC_AUTHORIZATION_FAILED, error.text());
+            default -> throw exchange.retriable(error.text());
+        };
+    }
+
+    /** A topic's ID starts like the UUID of its broker group. */
+    private BrokerGroup hostOf(Topic topic) {
+        Optional<Long> prefix = topic.uuid().map(UUID::getMostSignificantBits);
+        return brokerGroups.stream()
+                .filter(group ->
+                        group.groupUuid().map(UUID::getMostSignificantBits).equals(prefix))
+                .findFirst()
+                .orElseThrow(() -> exchange.retriable("the topic's broker group is unavailable; try again"));
+    }
+
+    /** Chooses as auto-creation does, so that a concurrent first message cannot create the topic a second time. */
+    BrokerGroup hostForNewTopic(String name) {
+        return RouteEncoder.brokerGroupForNewTopic(name, brokerGroups)
+                .orElseGet(() -> Collections.min(
+                        TopicPlacementPolicy.rankGroups(name, brokerGroups, BrokerGroup::name),
+                        BrokerGroup.PREFERRED_FIRST));
+    }
+}
