@@ -287,6 +287,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                     .withGroup(brokerGroupName(group))
                     .withTls(TLS_CONFIG)
                     .withKafka(true)
+                    .withKafkaLocalAdmin(true)
                     .withBackup(BackupConfig.toDirectory(
                             secretFile.resolveSibling("backup"),
                             BACKUP_INTERVAL,
