@@ -9,9 +9,13 @@ import io.argosy.proto.v1.PromotionReport;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
-/** Checks {@link Rule#NO_SILENT_LOSS} for one promotion. Create it before the command starts. */
+/**
+ * Checks {@link Rule#NO_SILENT_LOSS} for one promotion. Create it before the command starts.
+ *
+ * <p>A restore to a time must have every uploaded message that was sent before that time, whichever timeline holds it.
+ * A backup can end within the millisecond itself, so only {@link Procedures}, whose backup continues, checks that one.
+ */
 final class LossChecker {
     private static final Pattern OFFSETS_PATTERN = Pattern.compile("offsets? (\\d+)(?: to (\\d+))?");
 
@@ -55,11 +59,7 @@ final class LossChecker {
         History replayed = store.writerOf(promotion.getTimeline());
         promoted.history.takeOverMillis = request.getTakeOver() ? startMillis : 0;
         History original = hadTakenOverAtRestoreTime(replayed) ? replayed : expectedHistory.orElse(replayed);
-        // A restore to an earlier time brings back messages that retention deleted before the replayed timeline began.
-        Stream.concat(replayed.messages.stream(), original.messages.stream())
-                .distinct()
-                .filter(promoted::hasMessage)
-                .forEach(promoted.history.messages::add);
+        simulation.acknowledgedMessages.stream().filter(promoted::hasMessage).forEach(promoted.history.messages::add);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
                 Optional<Outcome> reason = lossReason(message, original, printed);
@@ -104,13 +104,8 @@ final class LossChecker {
             return Optional.of(Outcome.LOST_AS_ACCEPTED);
         }
 
-        if (message.millis() > restoreTimeMillis) {
+        if (message.millis() >= restoreTimeMillis) {
             return Optional.of(Outcome.LOST_AFTER_RESTORE_TIME);
-        }
-        // A reset can end a timeline between two entries of the same millisecond.
-        if (message.millis() == restoreTimeMillis
-                && message.index() > store.uploadedIndexOfTimelineAt(restoreTimeMillis)) {
-            return Optional.of(Outcome.LOST_WITHOUT_UPLOAD);
         }
         // A copy does not stop the uploads, so it may lack those that arrive while the command runs.
         long uploadedIndex = Math.min(

@@ -32,9 +32,8 @@ final class ObservedStore {
     private final String url;
     private final InMemoryStore objects = new InMemoryStore();
     private final Map<String, History> writersByTimeline = new HashMap<>();
-    private final NavigableMap<Long, String> timelinesByStartMillis = new TreeMap<>();
+    private final NavigableMap<Long, History> writersByStartMillis = new TreeMap<>();
     private final Map<History, Long> uploadedIndexes = new HashMap<>();
-    private final Map<String, Long> uploadedIndexesByTimeline = new HashMap<>();
     private final List<Commit> commits = new ArrayList<>();
     private final Set<String> timelineSealKeys = new HashSet<>();
     private final Set<String> corruptKeys = new HashSet<>();
@@ -54,26 +53,16 @@ final class ObservedStore {
 
     /** Returns the broker group that had most recently begun a timeline at the given time. */
     Optional<History> writerAt(long millis) {
-        return timelineAt(millis).map(this::writerOf);
-    }
-
-    private Optional<String> timelineAt(long millis) {
-        return Optional.ofNullable(timelinesByStartMillis.floorEntry(millis)).map(Map.Entry::getValue);
+        return Optional.ofNullable(writersByStartMillis.floorEntry(millis)).map(Map.Entry::getValue);
     }
 
     boolean startedWritingAfter(History writer, long millis) {
-        return timelinesByStartMillis.headMap(millis, true).values().stream()
-                .map(this::writerOf)
-                .noneMatch(writer::equals);
+        return !writersByStartMillis.headMap(millis, true).containsValue(writer);
     }
 
     /** Returns the highest log index of the broker group that a journal record has listed. */
     long uploadedIndex(History writer) {
         return uploadedIndexes.getOrDefault(writer, 0L);
-    }
-
-    long uploadedIndexOfTimelineAt(long millis) {
-        return timelineAt(millis).map(uploadedIndexesByTimeline::get).orElse(0L);
     }
 
     int timelineSealCount() {
@@ -178,13 +167,12 @@ final class ObservedStore {
             commits.add(new Commit(key, primary.get(), uploadedIndex(primary.get())));
             if (writersByTimeline.putIfAbsent(timelineOf(key), primary.get()) == null) {
                 simulation.log(url + " has the new timeline " + timelineOf(key));
-                timelinesByStartMillis.put(simulation.millis(), timelineOf(key));
+                writersByStartMillis.put(simulation.millis(), primary.get());
             }
             Matcher chunks = CHUNK_KEY.matcher(new String(content, StandardCharsets.ISO_8859_1));
             while (chunks.find()) {
                 long index = Long.parseLong(chunks.group(1));
                 uploadedIndexes.merge(primary.get(), index, Math::max);
-                uploadedIndexesByTimeline.merge(timelineOf(key), index, Math::max);
             }
         }
 

@@ -111,6 +111,14 @@ class OperatorSeedsTest {
         assertBugDetected(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over");
     }
 
+    @Test
+    @LongRun
+    void detectsRestoreToAWrongTime() {
+        assertBugDetected(PlantedBug.RESTORE_ENDS_A_SECOND_EARLY, "is missing");
+        assertBugDetected(PlantedBug.RESTORE_ENDS_A_MILLISECOND_EARLY, "the restore does not end at");
+        assertBugDetected(PlantedBug.RESTORE_ENDS_A_SECOND_LATE, "the restore does not end at");
+    }
+
     private void assertBugDetected(PlantedBug bug, String violation) {
         OptionalLong found = LongStream.rangeClosed(1, SEEDS_TO_SEARCH_MAX)
                 .filter(seed -> Simulation.run(seed, bug, directory)

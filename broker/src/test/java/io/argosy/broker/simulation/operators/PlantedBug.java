@@ -8,5 +8,17 @@ enum PlantedBug {
     /** A cancel or a reset lifts the fence even if its write to the store fails. */
     FENCE_LIFTS_WITHOUT_A_WRITE,
     /** The replica that receives a promotion dates it by its own clock: the other replicas seem to agree with it. */
-    LOCAL_CLOCK_DATES_PROMOTION
+    LOCAL_CLOCK_DATES_PROMOTION,
+    RESTORE_ENDS_A_SECOND_EARLY,
+    RESTORE_ENDS_A_MILLISECOND_EARLY,
+    RESTORE_ENDS_A_SECOND_LATE;
+
+    long restoreTimeErrorMillis() {
+        return switch (this) {
+            case RESTORE_ENDS_A_SECOND_EARLY -> -1000;
+            case RESTORE_ENDS_A_MILLISECOND_EARLY -> -1;
+            case RESTORE_ENDS_A_SECOND_LATE -> 1000;
+            default -> 0;
+        };
+    }
 }

@@ -195,8 +195,9 @@ final class Primary implements ScheduledTaskThread {
             if (outcome.isDone()) {
                 site.log("acknowledges message " + id + " in entry " + lastIndex());
                 long offset = state.queues().maxOffset(topicId(), 0) - 1;
-                simulation.recordFailureOf(
-                        () -> history.onAcknowledged(new Message(id, lastIndex(), offset, sentMillis)));
+                Message message = new Message(id, lastIndex(), offset, sentMillis);
+                simulation.acknowledgedMessages.add(message);
+                simulation.recordFailureOf(() -> history.onAcknowledged(message));
             }
         });
     }

@@ -101,6 +101,13 @@ final class Procedures {
                 simulation.await(TIMEOUT, () -> primary.store.uploadedIndex(primary.history) >= index),
                 () -> "no upload: " + primary.backupStatus());
         promote(awaitStandby(Optional.of(time)), simulation.oneIn(2), Optional.empty());
+        History restored = otherSite.primary().orElseThrow().history;
+        for (History.Message message : primary.history.messages) {
+            require(
+                    message.index() <= primary.history.trimIndex
+                            || restored.messages.contains(message) == (message.millis() <= time.toEpochMilli()),
+                    () -> "the restore does not end at " + time + ": see " + message);
+        }
         simulation.recordOutcome(Outcome.RESTORE_TO_A_TIME);
     }
 

@@ -34,6 +34,9 @@ final class Simulation {
     /** Whether a majority of some site's clocks has been wrong, so that the times in a backup can be wrong too. */
     boolean hadMajorityClockSkew;
 
+    /** The messages that any broker group has acknowledged. */
+    final List<History.Message> acknowledgedMessages = new ArrayList<>();
+
     private final VirtualTime time = new VirtualTime();
     private final List<String> events = new ArrayList<>();
     private final Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);

@@ -138,7 +138,11 @@ final class Standby {
             try {
                 return new RestoringReplica(new RestoringReplica.Dependencies(
                         new RestoreConfig(
-                                settings.sourceStore.url(), settings.targetTime, Optional.empty(), settings.salvage),
+                                settings.sourceStore.url(),
+                                settings.targetTime.map(
+                                        time -> time.plusMillis(simulation.bug.restoreTimeErrorMillis())),
+                                Optional.empty(),
+                                settings.salvage),
                         () -> settings.sourceStore.openForStandby(site.network),
                         Optional.of(() -> settings.backupStore.openForStandby(site.network)),
                         Primary.BACKUP_INTERVAL,
