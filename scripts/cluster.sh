@@ -438,12 +438,17 @@ wait_for() {
   done
 }
 
-# wait_for_port NAME PORT SECONDS: waits until the port accepts connections.
+# wait_for_port NAME PORT SECONDS [UNREADY_SECONDS]: waits until the port accepts connections, or until the replica has
+# started and has not been ready for UNREADY_SECONDS.
 wait_for_port() {
-  local left=$(($3 * 10))
+  local left=$(($3 * 10)) unready_left=$((${4:-0} * 10))
   while ! port_is_in_use "$2"; do
     is_running "$1" || fail_with_log "$1"
     [ $((left % 10)) != 1 ] || exit_if_group_removed "$1"
+    if [ $unready_left -gt 0 ] && [[ $(http_get "$(ops_port_of "$1")" /readyz) = *$'\nreplica: '* ]]; then
+      unready_left=$((unready_left - 1))
+      [ $unready_left -gt 0 ] || return 0
+    fi
     left=$((left - 1))
     [ $left -gt 0 ] || { echo "$1 does not listen on port $2 after $3 s; see $dir/logs/$1.log" >&2; exit 1; }
     sleep 0.1
@@ -804,11 +809,11 @@ case $command in
     for t in $(targets); do stop_server "$(server_of "$t")" >/dev/null; done
     for t in $(targets); do launch_server "$(server_of "$t")"; done
     for t in $(targets); do wait_for "$(server_of "$t")" /livez 60; done
-    # Wait for the port, which opens after the process is alive. Do not wait for readiness: the replica may have no leader.
+    # Wait for the port, which opens after the process is alive. A replica keeps it closed while it has no leader or lags.
     for t in $(targets); do
       case $(server_of "$t") in
         namesrv) wait_for_port namesrv "$(namesrv_port)" 60 ;;
-        broker-*) wait_for_port "$(server_of "$t")" "$(replica_port "$t")" 60 ;;
+        broker-*) wait_for_port "$(server_of "$t")" "$(replica_port "$t")" 60 2 ;;
       esac
     done
     for t in $(targets); do echo "$(server_of "$t") restarted"; done

@@ -244,7 +244,10 @@ public final class Broker implements AutoCloseable {
                 "replica",
                 () -> membership
                         .map(agent -> agent.notReadyReason(ready::notReadyReason))
-                        .orElseGet(ready::notReadyReason));
+                        .orElseGet(ready::notReadyReason)
+                        .or(() -> ports.clientServer.awaitsFirstOpening()
+                                ? Optional.of("the client port is not open yet")
+                                : Optional.empty()));
         readiness.addCheck("peers", replica.transport::duplicateProcessRejectionReason);
         readiness.addCheck("name servers", registrar::startupRejectionReason);
         readiness.addInfoCheck("name servers", registrar::rejectionReason);

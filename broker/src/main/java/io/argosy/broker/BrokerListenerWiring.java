@@ -342,8 +342,19 @@ final class BrokerListenerWiring {
     }
 
     void openClientPort(ComponentLifecycle lifecycle) {
+        clientServer.firstOpening().exceptionally(cause -> {
+            var error =
+                    ServerStartException.cannotListen("client", config.listen().client(), cause);
+            replica.context.fatalErrors.onFatalError(error.exitCode().value(), error);
+            return null;
+        });
+        int replicaCount = replica.node
+                .status()
+                .membership()
+                .map(group -> group.members().size())
+                .orElse(replica.context.raftConfig.peers().size());
         try {
-            clientServer.start();
+            clientServer.start(replicaCount > 1);
         } catch (IOException e) {
             throw ServerStartException.cannotListen("client", config.listen().client(), e);
         }

@@ -86,6 +86,7 @@ final class RegistrationWiring {
     void start() {
         leader.leadership().onChange(registrar::onRaftStateChanged);
         listenerWiring.catchUpTracker.whenCaughtUp(registrar::onRaftStateChanged);
+        listenerWiring.clientServer.firstOpening().thenRun(registrar::onRaftStateChanged);
         replica.namespaces.onChange(registrar::sendFullRegistration);
         replica.state.topics().lifecycle().onChange(registrar::sendFullRegistration);
         registrar.start();
@@ -101,6 +102,7 @@ final class RegistrationWiring {
         View view = leader.leadership().view();
         if (!listenerWiring.startupGate.isOpen()
                 || replica.transport.duplicateProcessRejectionReason().isPresent()
+                || (view.leader().isPresent() && listenerWiring.clientServer.awaitsFirstOpening())
                 || !(view.isLeader() || listenerWiring.catchUpTracker.shouldRegister())) {
             return Optional.empty();
         }

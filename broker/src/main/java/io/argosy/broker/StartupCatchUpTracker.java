@@ -80,8 +80,8 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     @Override
-    public boolean isFarBehind() {
-        return !isCaughtUp() && entriesBehind(status.get()) > LAG_ENTRIES_MAX;
+    public boolean mayBeFarBehind() {
+        return !isCaughtUp() && !isNearRecentTarget(status.get());
     }
 
     /** True once the replica has caught up, or its Raft group has had no leader for several seconds. */
@@ -134,8 +134,10 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
         return Optional.empty();
     }
 
-    private synchronized long entriesBehind(RaftStatus now) {
-        return targetIndex.orElse(now.appliedIndex()) - now.appliedIndex();
+    private synchronized boolean isNearRecentTarget(RaftStatus now) {
+        return targetIndex.isPresent()
+                && isLastRound(nanoClock.getAsLong())
+                && targetIndex.getAsLong() - now.appliedIndex() <= LAG_ENTRIES_MAX;
     }
 
     private boolean isCaughtUp(RaftStatus now) {

@@ -35,15 +35,15 @@ final class StartupCatchUpTrackerTest {
         setStatus(0, 0);
         assertThat(tracker.describeRemainingCatchUp())
                 .hasValueSatisfying(text -> assertThat(text).contains("has not reported"));
-        assertThat(tracker.isFarBehind()).isFalse();
+        assertThat(tracker.mayBeFarBehind()).isTrue();
 
         response.complete(67_000L);
 
         assertThat(tracker.describeRemainingCatchUp()).contains("applied 0 of 67000 entries");
-        assertThat(tracker.isFarBehind()).isTrue();
+        assertThat(tracker.mayBeFarBehind()).isTrue();
         setStatus(67_000, 66_500);
         assertThat(tracker.isCaughtUp()).isFalse();
-        assertThat(tracker.isFarBehind()).isFalse();
+        assertThat(tracker.mayBeFarBehind()).isFalse();
         assertThat(notifications).hasValue(0);
         setStatus(67_000, 67_000);
         assertThat(tracker.isCaughtUp()).isTrue();
@@ -54,7 +54,7 @@ final class StartupCatchUpTrackerTest {
     void slowReplicaQueriesTheLeaderAgain() {
         response.complete(50_000L);
         setStatus(10, 10);
-        assertThat(tracker.isFarBehind()).isTrue();
+        assertThat(tracker.mayBeFarBehind()).isTrue();
 
         advanceTime(Duration.ofMinutes(1));
         response = CompletableFuture.completedFuture(60_000L);
@@ -103,5 +103,17 @@ final class StartupCatchUpTrackerTest {
         advanceTime(Duration.ofSeconds(5));
 
         assertThat(tracker.isCaughtUp()).isTrue();
+    }
+
+    @Test
+    void outdatedCommitIndexSaysNothingAboutTheLag() {
+        response.complete(50_000L);
+        setStatus(10, 10);
+        assertThat(tracker.isCaughtUp()).isFalse();
+
+        advanceTime(Duration.ofMinutes(1));
+        setStatus(49_999, 49_999);
+
+        assertThat(tracker.mayBeFarBehind()).isTrue();
     }
 }

@@ -97,7 +97,6 @@ public final class Quickstart implements Callable<Integer> {
         }
         print("==> %s all sent; restarting replica %d", elapsedText(startNanos, sentNanos), leaderBefore);
         cluster.restart(leaderBefore);
-        // A replica closes its client port once it finds that it lags, which fails a RocketMQ client that is starting.
         PollingWaiter.await("the restarted replica has caught up", () -> cluster.isReady(leaderBefore));
         print("==> %s replica %d has restarted; receiving", elapsedText(startNanos, System.nanoTime()), leaderBefore);
 

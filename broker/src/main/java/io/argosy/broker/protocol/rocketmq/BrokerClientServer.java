@@ -46,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
@@ -261,10 +262,16 @@ public final class BrokerClientServer implements AutoCloseable {
     /**
      * Opens the client port, and starts reporting clients to the leader and polling it for transaction status checks.
      *
+     * @param mayLag whether the port stays closed until this replica leads or is known to lag little. Port 0 opens at
+     *     once, because only binding it gives it a number.
      * @throws IOException if the client port cannot be bound
      */
-    public void start() throws IOException {
-        portCloser.start();
+    public void start(boolean mayLag) throws IOException {
+        if (mayLag && port() != 0) {
+            portCloser.startClosed();
+        } else {
+            portCloser.start();
+        }
         livenessReporter.start();
         checkPoller.start();
     }
@@ -272,6 +279,16 @@ public final class BrokerClientServer implements AutoCloseable {
     /** Returns the bound port, which the system chooses if the configured port is 0. */
     public int port() {
         return portCloser.port();
+    }
+
+    /** Completes when the port first opens or is closed permanently. Fails if the port cannot be bound then. */
+    public CompletionStage<Void> firstOpening() {
+        return portCloser.firstOpening();
+    }
+
+    /** Returns true until {@link #firstOpening} has succeeded. Does not block. */
+    public boolean awaitsFirstOpening() {
+        return !portCloser.firstOpening().isDone() || portCloser.firstOpening().isCompletedExceptionally();
     }
 
     public boolean isOpen() {

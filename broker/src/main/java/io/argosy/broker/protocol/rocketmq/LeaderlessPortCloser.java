@@ -6,11 +6,13 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.grpc.Server;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -20,8 +22,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the client port open only while this replica can reach a leader (D7). After five seconds without a leader, the
  * port closes and HTTP/2 GOAWAY moves clients to other replicas. The port reopens when a leader is known. A leader that
- * has lost its majority closes the port within a second if the other replicas can elect a successor. The port is also
- * closed while a restarted replica lags far behind.
+ * has lost its majority closes the port within a second if the other replicas can elect a successor.
+ *
+ * <p>The first opening can wait until the replica is known to lag little. Lag never closes the port, because that would
+ * fail a RocketMQ client that is starting.
  */
 public final class LeaderlessPortCloser implements AutoCloseable {
 
@@ -48,6 +52,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     private final Duration leaderlessTimeMax;
     private final Runnable endStreams;
     private final MonotonicScheduler timers;
+    private final CompletableFuture<Void> firstOpening = new CompletableFuture<>();
 
     // The following fields are guarded by this, because start(), close() and timer actions run on different threads.
     private InetSocketAddress address;
@@ -88,6 +93,30 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         openServer = Optional.of(server);
         // Replace port 0 with the bound port, so that reopening uses the same port.
         address = new InetSocketAddress(address.getAddress(), server.getPort());
+        firstOpening.complete(null);
+        watchLeadership();
+    }
+
+    /**
+     * Like {@link #start}, but opens the port only once this replica leads or lags little. The port must not be 0.
+     *
+     * @throws IOException if the port cannot be bound now
+     */
+    synchronized void startClosed() throws IOException {
+        // Unlike a server socket, this one accepts no connection.
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(address);
+        }
+        watchLeadership();
+    }
+
+    /** Completes when the port first opens or is closed permanently. Fails if the port cannot be bound then. */
+    CompletableFuture<Void> firstOpening() {
+        return firstOpening;
+    }
+
+    private void watchLeadership() {
         leadership.onChange(() -> timers.schedule(0, this::openOrClosePort));
         openOrClosePort();
     }
@@ -105,6 +134,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     @Override
     public synchronized void close() {
         stopped = true;
+        firstOpening.complete(null);
         closePort();
     }
 
@@ -142,14 +172,14 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         }
         if (view.isLeader() || view.leader().isPresent()) {
             leaderlessSinceNanos = OptionalLong.empty();
-            boolean lacksMuch = !view.isLeader() && catchUpStatus.isFarBehind();
-            if (lacksMuch && openServer.isPresent()) {
-                log.info("client port closed until this replica has caught up port={}", address.getPort());
-                closePort();
-            } else if (!lacksMuch && openServer.isEmpty()) {
+            if (!firstOpening.isDone()) {
+                if (view.isLeader() || !catchUpStatus.mayBeFarBehind()) {
+                    openForTheFirstTime();
+                }
+            } else if (openServer.isEmpty()) {
                 reopen(view);
             }
-            if (!catchUpStatus.isCaughtUp()) {
+            if (!catchUpStatus.isCaughtUp() || !firstOpening.isDone()) {
                 scheduleCheck(CATCH_UP_CHECK_INTERVAL_NANOS);
             }
             return;
@@ -179,6 +209,18 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     private void scheduleCheck(long nanos) {
         nextCheck.ifPresent(MonotonicScheduler.Handle::cancel);
         nextCheck = Optional.of(timers.schedule(nanos, this::openOrClosePort));
+    }
+
+    private void openForTheFirstTime() {
+        try {
+            openServer = Optional.of(serverFactory.apply(address).start());
+            log.info("client port open port={}", address.getPort());
+            firstOpening.complete(null);
+        } catch (IOException | RuntimeException e) {
+            log.error("client port cannot be opened port={}", address.getPort(), e);
+            stopped = true;
+            firstOpening.completeExceptionally(e);
+        }
     }
 
     private void reopen(View view) {

@@ -6,6 +6,6 @@ public interface StartupCatchUpStatus {
     /** Returns whether the replica has caught up. Once true, the result never changes. */
     boolean isCaughtUp();
 
-    /** Returns whether the replica lags so far that clients should use other replicas. */
-    boolean isFarBehind();
+    /** Returns whether the replica's lag is unknown, or so large that clients should use other replicas. */
+    boolean mayBeFarBehind();
 }

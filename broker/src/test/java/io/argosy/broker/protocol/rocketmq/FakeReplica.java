@@ -151,7 +151,7 @@ final class FakeReplica {
                 List.of());
         clientServer = new BrokerClientServer(services, clientPort);
         peerServer = openPeerPort();
-        clientServer.start();
+        clientServer.start(false);
     }
 
     void setBehavior(Behavior changed) {
@@ -266,7 +266,7 @@ final class FakeReplica {
         }
 
         @Override
-        public boolean isFarBehind() {
+        public boolean mayBeFarBehind() {
             return false;
         }
     }

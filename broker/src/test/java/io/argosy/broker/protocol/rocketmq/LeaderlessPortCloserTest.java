@@ -8,6 +8,7 @@ import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
+import io.argosy.wire.testing.FreePort;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -32,7 +33,7 @@ final class LeaderlessPortCloserTest {
 
     private static final class FakeCatchUp implements StartupCatchUpStatus {
         private boolean caughtUp = true;
-        private boolean isFarBehind;
+        private boolean mayBeFarBehind;
 
         @Override
         public boolean isCaughtUp() {
@@ -40,16 +41,29 @@ final class LeaderlessPortCloserTest {
         }
 
         @Override
-        public boolean isFarBehind() {
-            return isFarBehind;
+        public boolean mayBeFarBehind() {
+            return mayBeFarBehind;
         }
     }
 
     @BeforeEach
     void start() throws Exception {
+        portCloser = create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        portCloser.start();
+    }
+
+    private void restartWithUnknownLag() throws Exception {
+        portCloser.close();
+        catchUp.caughtUp = false;
+        catchUp.mayBeFarBehind = true;
+        portCloser = create(FreePort.address());
+        portCloser.startClosed();
+    }
+
+    private LeaderlessPortCloser create(InetSocketAddress listenAddress) throws Exception {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
-        portCloser = new LeaderlessPortCloser(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        return new LeaderlessPortCloser(
+                listenAddress,
                 address -> ClientListenerFactory.builder(address, tls, ClientLimits.fromProcessResources(0))
                         .build(),
                 leadership,
@@ -58,7 +72,6 @@ final class LeaderlessPortCloserTest {
                 RelayLimits.DEFAULT.leaderlessTimeMax(),
                 () -> {},
                 timers);
-        portCloser.start();
     }
 
     @AfterEach
@@ -132,21 +145,30 @@ final class LeaderlessPortCloserTest {
     }
 
     @Test
-    void portIsClosedDuringStartupCatchUp() {
-        catchUp.caughtUp = false;
+    void portIsClosedDuringStartupCatchUpAndThenStaysOpen() throws Exception {
+        restartWithUnknownLag();
+        assertThat(portCloser.isOpen()).isFalse();
         leadership.becomeFollower(1, 2);
-        timers.advance(Duration.ofSeconds(1));
-        assertThat(portCloser.isOpen()).isTrue();
-
-        catchUp.isFarBehind = true;
         timers.advance(Duration.ofSeconds(1));
         assertThat(portCloser.isOpen()).isFalse();
 
-        catchUp.isFarBehind = false;
-        await().until(() -> {
-            timers.advance(Duration.ofMillis(100));
-            return portCloser.isOpen();
-        });
+        catchUp.mayBeFarBehind = false;
+        timers.advance(Duration.ofMillis(100));
+        assertThat(portCloser.isOpen()).isTrue();
+
+        catchUp.mayBeFarBehind = true;
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(portCloser.isOpen()).isTrue();
+    }
+
+    @Test
+    void startingReplicaOpensItsPortWhenItIsElected() throws Exception {
+        restartWithUnknownLag();
+
+        leadership.becomeLeader(1, 1);
+        timers.advance(Duration.ofMillis(1));
+
+        assertThat(portCloser.isOpen()).isTrue();
     }
 
     @Test
