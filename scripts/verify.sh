@@ -45,6 +45,9 @@ while [ $# -gt 0 ]; do
     --no-build) build=no ;;
     -Dargosy.firstSeed=*) seed=${1#*=}; [[ $seed =~ ^-?[0-9]+$ ]] || reject "The seed must be a number, not '$seed'" ;;
     -Dargosy.forks=*) forks=${1#*=}; [[ $forks =~ ^[1-9][0-9]*$ ]] || reject "The number of JVMs must be 1 or more, not '$forks'" ;;
+    -pl | --projects | -rf | --resume-from | -f | --file | -P | --activate-profiles)
+      [ $# -gt 1 ] || reject "$1 needs a value"
+      options+=("$1" "$2"); shift ;;
     help | lint | long | list-parts) reject "Write --$1 instead of $1" ;;
     *)
       ! is_part "$1" || reject "To select a part, write --part $1"

@@ -35,6 +35,9 @@ class ScriptOptionsTest {
             verify.sh --part raft         | --part needs --long
             verify.sh --long raft         | To select a part, write --part raft
             verify.sh --lint --long       | --lint and --long cannot be combined
+            verify.sh -pl broker lint     | Write --lint instead of lint
+            verify.sh -pl broker raft     | To select a part, write --part raft
+            verify.sh -pl                 | -pl needs a value
             verify.sh lint                | Write --lint instead of lint
             verify.sh -Dargosy.forks=0    | The number of JVMs must be 1 or more, not '0'
             connections.sh --dir 'a b'    | --dir must not contain spaces or colons
