@@ -5,6 +5,7 @@ import static io.argosy.broker.leader.publish.CompactBatchPublisher.COMBINED_ENT
 import static io.argosy.broker.leader.publish.MessageValidator.BODY_BYTES_MAX;
 import static io.argosy.server.listener.ClientListenerFactory.REQUEST_BYTES_MAX;
 
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
@@ -135,6 +136,13 @@ public record RecordBatchProposer(
             return new Outcome.Busy<>(disabled.get());
         }
         Outcome<TopicView> found = topics.resolveExisting(caller, name);
+        if (found instanceof Outcome.Rejected<TopicView> rejected
+                && rejected.reason().code() == ErrorCode.TOPIC_NOT_FOUND) {
+            // The original text imitates RocketMQ's.
+            return new Outcome.Rejected<>(new BrokerError(
+                    ErrorCode.TOPIC_NOT_FOUND,
+                    "there is no topic " + name + ": check the name, or create it with 'argosy topic create'"));
+        }
         return found.then(topic -> MessageValidator.typeMismatch(TopicType.NORMAL, topic)
                 .<Outcome<TopicView>>map(Outcome.Rejected::new)
                 .orElse(found));

@@ -224,6 +224,14 @@ class ProduceHandlerTest {
     }
 
     @Test
+    void errorForAnUnknownTopicSaysHowToCreateIt() {
+        ProduceResponseData response = client.call(produce("missing", sequenced(0)), VERSION);
+
+        assertThat(partitions(response).get(0).errorMessage())
+                .isEqualTo("there is no topic missing: check the name, or create it with 'argosy topic create'");
+    }
+
+    @Test
     void withoutAcknowledgementsOnlyAnErrorIsVisibleAsAClosedConnection() {
         client.send(produce("t", TestRecordBatch.of("a")).setAcks((short) 0), VERSION);
         assertThat(send(0)).isEqualTo("offset 1");

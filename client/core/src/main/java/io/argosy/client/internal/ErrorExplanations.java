@@ -104,12 +104,13 @@ final class ErrorExplanations {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";
             case 40403 -> "check the name of the consumer group";
             case 40100 -> "check access key and secret key";
-            // Brokers also use this "forbidden" code for quotas, and after their data has been moved to another
-            // cluster. The server's message then already says what to do.
+            // This code has many other causes, such as a quota or a paused consumer group, which the server explains.
             case 40300 ->
-                serverMessage.contains("connect to that cluster") || serverMessage.contains("its quota")
-                        ? ""
-                        : "ask an administrator for the permission on this topic or consumer group";
+                serverMessage.isEmpty()
+                                || serverMessage.contains("lacks the permission")
+                                || serverMessage.contains("has no permission")
+                        ? "ask an administrator for the permission on this topic or consumer group"
+                        : "";
             case 40013 -> "the message's invisible duration has passed or it was redelivered; do not acknowledge it";
             case 41301 -> "send a smaller body; the limit is 4 MiB unless the cluster says otherwise";
             case 41302 -> "give the message at least one byte";

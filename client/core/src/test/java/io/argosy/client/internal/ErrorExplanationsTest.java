@@ -3,6 +3,7 @@ package io.argosy.client.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
+import java.util.List;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Test;
 
@@ -32,5 +33,16 @@ class ErrorExplanationsTest {
         assertThat(ErrorExplanations.explainTransportError(HostPort.parse("broker-1"), status, false, true))
                 .startsWith("an error in this client")
                 .endsWith("NoSuchMethodError: parse");
+    }
+
+    @Test
+    void permissionIsSuggestedOnlyIfTheServerNamesNoOtherCause() {
+        assertThat(List.of(
+                        "consumer group g reads topic permissions with Kafka consumers: stop them first",
+                        "topic t takes no messages: its permission is read",
+                        "topic t cannot be created: the group has too many queues"))
+                .allMatch(message -> ErrorExplanations.adviceFor(40300, message).isEmpty());
+        assertThat(List.of("", "user 'u' lacks the permission to publish", "user 'u' has no permission on topic t"))
+                .allMatch(message -> ErrorExplanations.adviceFor(40300, message).startsWith("ask an administrator"));
     }
 }
