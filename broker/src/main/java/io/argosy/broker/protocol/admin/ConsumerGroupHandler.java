@@ -45,6 +45,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -158,6 +159,12 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())
                 .addAllConflicts(remoting.conflicts(request.getName()))
+                .setUsesKafka(dependencies.leader().noEffectExplainer().usesKafkaConsumers(request.getName()))
+                .setHasNonKafkaConsumers(!dependencies
+                        .leader()
+                        .clients()
+                        .subscriptionsOfNonKafkaClients(request.getName())
+                        .isEmpty())
                 .setCanComeBack(call.allReplicasSupportUndo());
         mode.ifPresent(response::setRemotingMode);
         groupTable()
@@ -175,7 +182,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .describe(groupTable().failingMessages(request.getName(), FAILING_MESSAGES_PER_QUEUE_MAX));
         response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
-        for (QueueView queue : found.get().queues()) {
+        List<QueueView> queues = found.get().queues();
+        for (QueueView queue : response.getUsesKafka() ? withEmptyQueues(queues) : queues) {
             GroupQueueInfo.Builder info = response.addQueuesBuilder()
                     .setTopic(topicName(queue.topicId()))
                     .setQueueId(queue.queueId())
@@ -223,6 +231,24 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 call.respond(response.addAllFailing(messages).build());
             });
         });
+    }
+
+    /** Adds the other queues of the same topics, which have neither an offset nor a message. */
+    private List<QueueView> withEmptyQueues(List<QueueView> queues) {
+        SortedSet<QueueView> all =
+                new TreeSet<>(Comparator.comparingInt(QueueView::topicId).thenComparingInt(QueueView::queueId));
+        all.addAll(queues);
+        for (int topicId : queues.stream().map(QueueView::topicId).distinct().toList()) {
+            int queueCount = dependencies
+                    .topics()
+                    .topic(topicId)
+                    .map(TopicView::queueCount)
+                    .orElse(0);
+            for (int queueId = 0; queueId < queueCount; queueId++) {
+                all.add(new QueueView(topicId, queueId, 0, 0, 0, 0, OptionalLong.empty(), 0, 0));
+            }
+        }
+        return List.copyOf(all);
     }
 
     /** Names the settings, priorities and times to live that have no effect, because the group reads by offset. */

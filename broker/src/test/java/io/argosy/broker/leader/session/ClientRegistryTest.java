@@ -586,4 +586,12 @@ class ClientRegistryTest {
         assertThat(ofGreedy).isBetween(90_000L, 100_000L);
         assertThat(leader.memory.categoryBytes()).isGreaterThan(ofGreedy + 10_000);
     }
+
+    @Test
+    void versionThatAClientReportsDoesNotMakeItAKafkaMember() {
+        clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g");
+        clients.onLibraryInfo("c1", new ClientLibraryInfo("", "kafka", "", ""));
+
+        assertThat(clients.hasKafkaMembers("g")).isFalse();
+    }
 }

@@ -13,15 +13,18 @@ import java.net.InetSocketAddress;
  * @param version the library version; for the Argosy client, it starts with the library name
  * @param address the remote address of the connection, which may be a proxy
  * @param namespace the namespace that the client reports
+ * @param isKafka whether the client is a member of a Kafka consumer group
  */
-public record ClientLibraryInfo(String language, String version, String address, String namespace) {
+public record ClientLibraryInfo(String language, String version, String address, String namespace, boolean isKafka) {
 
     public static final ClientLibraryInfo UNKNOWN = new ClientLibraryInfo("", "", "", "");
 
     /** The maximum length of each stored value, because clients can send arbitrary text. */
     private static final int CHARACTERS_MAX = 100;
 
-    private static final String KAFKA = "kafka";
+    public ClientLibraryInfo(String language, String version, String address, String namespace) {
+        this(language, version, address, namespace, false);
+    }
 
     /**
      * Extracts a client's language, version and address from one of its calls.
@@ -43,11 +46,7 @@ public record ClientLibraryInfo(String language, String version, String address,
 
     /** Describes a member of a Kafka consumer group. */
     public static ClientLibraryInfo ofKafkaMember(String address) {
-        return new ClientLibraryInfo("", KAFKA, address, "");
-    }
-
-    public boolean isKafka() {
-        return version.equals(KAFKA);
+        return new ClientLibraryInfo("", "kafka", address, "", true);
     }
 
     public boolean isArgosy() {

@@ -89,11 +89,18 @@ public final class ConsumerGroupCommand extends ParentCommand {
                             + TerminalTable.render(DescribeGroup.FAILING_MESSAGE_FIELDS, group.failingMessages());
         }
 
-        private Set<String> notes(DescribeGroup.Result group) {
+        Set<String> notes(DescribeGroup.Result group) {
             Set<String> notes = new LinkedHashSet<>();
+            if (group.usesOnlyKafka()) {
+                notes.add("protocol: Kafka");
+            } else if (group.usesKafka()) {
+                notes.add("protocols: Kafka and others; the following settings do not apply to Kafka consumers");
+            }
             for (GroupResult<DescribeGroupResponse> part : group.results()) {
                 DescribeGroupResponse response = part.response();
-                notes.add(ConfigureGroup.formatSettings(response.getSettings()));
+                if (!group.usesOnlyKafka()) {
+                    notes.add(ConfigureGroup.formatSettings(response.getSettings()));
+                }
                 if (response.hasRemotingMode()) {
                     notes.add(GroupSettingsCommands.noteForRemotingConsumers(response.getSettings()));
                 }

@@ -224,6 +224,16 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     .anyMatch(part -> part.response().getRemotingMode().getBroadcasting());
         }
 
+        public boolean usesKafka() {
+            return results.stream().anyMatch(part -> part.response().getUsesKafka());
+        }
+
+        /** Returns whether no consumer follows the settings of the consumer group, because Kafka consumers ignore them. */
+        public boolean usesOnlyKafka() {
+            return usesKafka()
+                    && results.stream().noneMatch(part -> part.response().getHasNonKafkaConsumers());
+        }
+
         public Set<String> clientIds() {
             return new TreeSet<>(collectItems(DescribeGroupResponse::getClientIdsList));
         }
@@ -281,6 +291,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             body.set("expired", EXPIRED_FIELDS.toJsonArray(expired()));
             warnings().forEach(body.putArray("warnings")::add);
             body.put("broadcasting", isBroadcasting());
+            body.put("usesKafka", usesKafka());
             results.forEach(part ->
                     GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));
             clientIds().forEach(body.putArray("clients")::add);
