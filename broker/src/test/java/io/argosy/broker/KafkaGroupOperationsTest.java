@@ -17,6 +17,7 @@ import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.MemberQueues;
 import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.server.session.ClientKind;
 import io.argosy.wire.testing.LongRun;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -82,6 +83,10 @@ final class KafkaGroupOperationsTest {
     }
 
     private static JoinGroupRequestData join(String group) {
+        return join(group, "orders");
+    }
+
+    private static JoinGroupRequestData join(String group, String topic) {
         var request = new JoinGroupRequestData()
                 .setGroupId(group)
                 .setProtocolType("consumer")
@@ -91,7 +96,7 @@ final class KafkaGroupOperationsTest {
                 .add(new JoinGroupRequestData.JoinGroupRequestProtocol()
                         .setName("range")
                         .setMetadata(Utils.toArray(
-                                ConsumerProtocol.serializeSubscription(new Subscription(List.of("orders"))))));
+                                ConsumerProtocol.serializeSubscription(new Subscription(List.of(topic))))));
         return request;
     }
 
@@ -255,6 +260,51 @@ final class KafkaGroupOperationsTest {
             socket.getInputStream().readAllBytes();
             JoinGroupResponseData joined = kafka.call(join("left").setMemberId(member), 3);
             assertThat(joined.members()).hasSize(1);
+        }
+    }
+
+    @Test
+    void descriptionNamesTheProtocolAndListsEmptyQueues() throws Exception {
+        var admin = cluster.admin(1);
+        assertOk(admin.createTopic(CreateTopicRequest.newBuilder()
+                        .setName("empty")
+                        .setQueueCount(3)
+                        .build())
+                .getStatus());
+        var describe = DescribeGroupRequest.newBuilder().setName("idle").build();
+        try (KafkaTestClient kafka = connect()) {
+            kafka.call(join("idle", "empty"), 3);
+
+            var group = admin.describeGroup(describe);
+
+            assertThat(group.getQueuesList())
+                    .extracting(queue -> queue.getQueueId())
+                    .containsExactly(0, 1, 2);
+            assertThat(group.getUsesKafka()).isTrue();
+            assertThat(group.getHasNonKafkaConsumers()).isFalse();
+            cluster.broker(1).leader().clients().onActivity("push", ClientKind.PUSH_CONSUMER, "idle");
+            assertThat(admin.describeGroup(describe).getHasNonKafkaConsumers()).isTrue();
+        }
+    }
+
+    @Test
+    @LongRun
+    void newLeaderMakesKafkaConsumersWaitOnlyWhereOtherConsumersMayReconnect() throws Exception {
+        try (KafkaTestClient kafka = connect();
+                ArgosyClient client = cluster.client();
+                var consumer =
+                        client.simpleConsumer("leasing").subscribe("orders").build()) {
+            consumer.ack(consumer.receive(1, TIMEOUT).get(0));
+            leave(kafka, "returning", joinAndSync(kafka, "returning"));
+        }
+        cluster.stopBroker(1);
+        cluster.startBroker(1);
+
+        try (KafkaTestClient kafka = connect()) {
+            JoinGroupResponseData early = kafka.call(join("leasing"), 3);
+
+            assertThat(Errors.forCode(early.errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
+            joinAndSync(kafka, "returning");
         }
     }
 }

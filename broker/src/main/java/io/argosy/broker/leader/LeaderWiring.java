@@ -233,7 +233,11 @@ public final class LeaderWiring {
                 state.consumerGroups(),
                 new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock));
         groupCoordinator = new GroupCoordinator(
-                new ProgressLog(service), state.features(), clients, noEffectExplainer::onUsedOnlyByKafkaConsumers);
+                new ProgressLog(service),
+                state.features(),
+                clients,
+                noEffectExplainer::onUsedOnlyByKafkaConsumers,
+                noEffectExplainer::mayHaveNonKafkaConsumers);
         service.setKafkaGroups(groupCoordinator);
         service.setOtherBrokerGroupQueuesLookup(dependencies.autoCreateGuard::placements);
         consumerGroupExpiry = new ConsumerGroupExpiry(

@@ -91,6 +91,13 @@ public final class NoEffectCommandExplainer {
         return consumeModes.isKafka(group) || clients.hasKafkaMembers(group);
     }
 
+    /** Returns whether the replicated state suggests that the previous leader had RocketMQ or Argosy consumers. */
+    boolean mayHaveNonKafkaConsumers(String group) {
+        return (!groupTable.topicIdsReadWithLeases(group).isEmpty()
+                        || consumeModes.reconnectTimeLeft(group).isPresent())
+                && !consumeModes.isKafka(group);
+    }
+
     /** Replicates which consumer groups broadcast or have consumers, based on the clients connected now. */
     void replicateConsumeModes() {
         Set<String> remotingGroups = this.remotingGroups.names();

@@ -343,7 +343,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             dependencies
                     .topics()
                     .topic(name)
-                    .filter(topic -> !dependencies.groupTable().hasProgress(group, topic.topicId()))
+                    .filter(topic -> !dependencies.groupTable().hasPosition(group, topic.topicId())
+                            && !kafkaGroups.isConsuming(group, name))
                     .ifPresent(topic -> {
                         hasHadConsumers = true;
                         term.executeAsLeader(
@@ -595,7 +596,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                         .filter(TopicView::isFifo)
                         .isPresent();
         Map<Integer, QueueProgress> before = dependencies.groupTable().copyProgress(key.group(), key.topicId());
-        boolean received = before.values().stream().anyMatch(QueueProgress::hasStartOffset);
+        boolean received = before.values().stream().anyMatch(QueueProgress::wasReadWithLeases);
         offsets.forEach((queueId, offset) -> {
             OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
             QueueProgress known = before.get(queueId);

@@ -53,6 +53,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -78,6 +79,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     private final FeatureLevel features;
     private final ClientRegistry clients;
     private final BiConsumer<String, String> onUsed;
+    private final ReconnectingConsumers reconnecting;
     private final GroupOffsets groupOffsets;
     private final Map<String, RebalancingGroup> groups = new ConcurrentHashMap<>();
 
@@ -86,14 +88,22 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
 
     private long memberCount;
 
-    /** @param onUsed gets the user and the name when Kafka consumers are the only consumers of a consumer group */
+    /**
+     * @param onUsed gets the user and the name when Kafka consumers are the only consumers of a consumer group
+     * @param mayHaveOtherConsumers tells a new leader whether to expect a consumer group's RocketMQ or Argosy consumers
+     */
     public GroupCoordinator(
-            ProgressLog progress, FeatureLevel features, ClientRegistry clients, BiConsumer<String, String> onUsed) {
+            ProgressLog progress,
+            FeatureLevel features,
+            ClientRegistry clients,
+            BiConsumer<String, String> onUsed,
+            Predicate<String> mayHaveOtherConsumers) {
         this.progress = progress;
         this.dependencies = progress.dependencies();
         this.features = features;
         this.clients = clients;
         this.onUsed = onUsed;
+        this.reconnecting = new ReconnectingConsumers(progress, mayHaveOtherConsumers);
         this.groupOffsets = new GroupOffsets(dependencies.topicAccess(), dependencies.groupTable());
     }
 
@@ -300,6 +310,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             }
         }
         if (others.isEmpty()) {
+            reconnecting.requireNoneExpected(group, topics);
             onUsed.accept(caller.identity().user(), group);
         }
     }
@@ -331,6 +342,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         }
         groups.clear();
         if (view.isLeader()) {
+            reconnecting.onElected();
             // Sessions must expire even if no member ever contacts this leader.
             dependencies.groupTable().groups().stream()
                     .filter(name -> !dependencies

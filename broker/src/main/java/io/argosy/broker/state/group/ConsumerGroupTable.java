@@ -333,8 +333,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns the sorted IDs of the topics in which the consumer group acknowledges individual messages. */
     public synchronized List<Integer> topicIdsWithPerMessageAcks(String name) {
+        return topicIdsWithAnyQueue(name, QueueProgress::hasStartOffset);
+    }
+
+    /** Like {@link #topicIdsWithPerMessageAcks}, but an offset reset before the first consumer does not count. */
+    public synchronized List<Integer> topicIdsReadWithLeases(String name) {
+        return topicIdsWithAnyQueue(name, QueueProgress::wasReadWithLeases);
+    }
+
+    private List<Integer> topicIdsWithAnyQueue(String name, Predicate<QueueProgress> matches) {
         return queuesByTopicOf(name).entrySet().stream()
-                .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.hasStartOffset()))
+                .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> matches.test(queue.progress)))
                 .map(Map.Entry::getKey)
                 .toList();
     }

@@ -57,6 +57,12 @@ public final class QueueProgress {
         return hasStartOffset;
     }
 
+    /** Like {@link #hasStartOffset}, but false if an offset reset and offset commits explain all the progress. */
+    public boolean wasReadWithLeases() {
+        boolean wasReset = minValidReceiptNonce != 0;
+        return hasStartOffset && (!wasReset || pullOffset == NO_OFFSET || hasProgressFrom(pullOffset));
+    }
+
     /** Returns false if this only records that Kafka consumers have subscribed. */
     public boolean hasPosition() {
         return resumeOffset().isPresent() || hasProgressFrom(0);

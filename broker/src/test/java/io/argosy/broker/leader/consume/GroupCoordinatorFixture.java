@@ -46,6 +46,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
 
     ClientRegistry clients;
     GroupCoordinator coordinator;
+    boolean mayHaveOtherConsumers;
 
     GroupCoordinatorFixture() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
@@ -56,8 +57,12 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
     private void startCoordinator() {
         leader.raft.becomeLeaderInTerm(term);
         clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
-        coordinator =
-                new GroupCoordinator(new ProgressLog(consumeService), leader.features, clients, (user, group) -> {});
+        coordinator = new GroupCoordinator(
+                new ProgressLog(consumeService),
+                leader.features,
+                clients,
+                (user, group) -> {},
+                group -> mayHaveOtherConsumers);
         consumeService.setKafkaGroups(coordinator);
         leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();

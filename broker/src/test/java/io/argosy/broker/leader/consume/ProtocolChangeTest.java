@@ -1,0 +1,116 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.TestSettings;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.server.session.ClientKind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Consumer groups whose positions come from an operator or from consumers of another protocol. */
+final class ProtocolChangeTest extends GroupCoordinatorFixture {
+    private final Client kafka = new Client("a");
+
+    private void seek(int topicId, int queueId) {
+        consumeService.seek("g", topicId, ConsumeService.ResetMode.SEEK, Map.of(queueId, 0L), outcome -> {});
+        loop.runUntilIdle();
+    }
+
+    private boolean hasOffset(String topic, int queueId) {
+        var queues = Optional.of(Set.of(new QueueName(topic, queueId)));
+        Reply<Offsets> lookup = call((context, reply) -> coordinator.fetchCommitted(context, "g", queues, reply));
+        return !lookup.result().offsets().isEmpty();
+    }
+
+    @Test
+    void offsetResetGivesOtherQueuesNoOffset() {
+        leader.commit(new CreateTopic(1, "wide", 3, Duration.ofDays(3)));
+        for (int queueId = 0; queueId < 2; queueId++) {
+            seek(2, queueId);
+            assertThat(hasOffset("wide", queueId)).isTrue();
+            assertThat(hasOffset("wide", 2)).isFalse();
+        }
+
+        assertThat(kafka.commit(Map.of(new QueueName("wide", 0), new CommittedOffset(5, "")))
+                        .result())
+                .isEmpty();
+        failOver();
+
+        assertThat(hasOffset("wide", 2)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void queueThatWasEmptyUnderGrpcConsumersHasAnOffsetDespiteAReset(boolean resetsFirst) {
+        if (resetsFirst) {
+            seek(1, 1);
+        }
+        receive(false).messages().forEach(this::acknowledge);
+        if (!resetsFirst) {
+            seek(1, 1);
+        }
+
+        assertThat(hasOffset("orders", 0)).isTrue();
+    }
+
+    @Test
+    void simpleConsumerStartsWhenItConnectsAfterAKafkaSubscriptionWithoutACommit() {
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(StartPosition.LATEST)));
+        stabilize(kafka);
+        kafka.leave();
+
+        consumeService.storeStartOffsets("g", Set.of("orders"));
+        advanceTime(1);
+        publish(2);
+
+        assertThat(receive(false).messages()).hasSize(2);
+    }
+
+    @Test
+    void simpleConsumerStoresNoStartOffsetsBesideKafkaMembers() {
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(StartPosition.LATEST)));
+        stabilize(kafka);
+
+        consumeService.storeStartOffsets("g", Set.of("orders"));
+        advanceWithHeartbeats(10, kafka);
+
+        assertThat(committed()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void newLeaderReservesATopicUntilItsConsumersHaveHadTimeToReconnect(boolean reconnects) {
+        acknowledge(receive(false).messages().get(0));
+        mayHaveOtherConsumers = true;
+        failOver();
+
+        assertThat(kafka.join().outcome).isEqualTo(ErrorCode.HA_NOT_AVAILABLE);
+        assertThat(kafka.commit(10).outcome).isEqualTo(ErrorCode.HA_NOT_AVAILABLE);
+        Client ofOtherTopic = new Client("b");
+        ofOtherTopic.protocols = List.of(protocol("range", "other"));
+        stabilize(ofOtherTopic);
+        ofOtherTopic.leave();
+
+        if (reconnects) {
+            clients.onActivity("push", ClientKind.PUSH_CONSUMER, "g");
+        } else {
+            loop.advance(ClientRegistry.NEW_LEADER_GRACE);
+        }
+        assertThat(kafka.join().outcome).isEqualTo(reconnects ? GroupError.Reason.INCOMPATIBLE_PROTOCOL : OK);
+    }
+}
