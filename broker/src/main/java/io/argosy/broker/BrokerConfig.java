@@ -134,7 +134,7 @@ public record BrokerConfig(
                 0,
                 ClientRegistry.DISCONNECTED_EXPIRY,
                 true,
-                false,
+                true,
                 false,
                 OpenTo.EVERYBODY,
                 Raft.DEFAULT,

@@ -109,9 +109,9 @@ final class BrokerConfigKeys {
     static final ConfigKey<Boolean> CLIENT_KAFKA = ConfigKey.of(
             "client.kafka",
             ConfigValueType.bool(),
-            false,
-            "Whether the client port also accepts Kafka clients. They cannot authenticate, and need a single broker group"
-                    + " with a separate address for each replica. Use the same value on all replicas");
+            true,
+            "Whether the client port also accepts Kafka clients. They need a separate address for each replica. Use the"
+                    + " same value on all replicas");
     static final ConfigKey<Boolean> CLIENT_KAFKA_LOCAL_ADMIN = ConfigKey.of(
             "client.kafkaLocalAdmin",
             ConfigValueType.bool(),

@@ -149,7 +149,11 @@ final class BrokerListenerWiring {
                 protocols,
                 config.acceptsKafkaClients()
                         ? List.of(KafkaHandlerWiring.start(
-                                services, () -> admin.join().delegatedAdmin(), config.kafkaLocalAdmin(), lifecycle))
+                                services,
+                                () -> admin.join().delegatedAdmin(),
+                                config.kafkaLocalAdmin(),
+                                catchUpTracker::isCaughtUp,
+                                lifecycle))
                         : List.of());
         clientServer = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(

@@ -15,12 +15,13 @@ import java.security.SecureRandom;
 import java.util.List;
 
 /** Builds the cluster settings of tests with access control. */
-final class AccessSettings {
+public final class AccessSettings {
 
     private AccessSettings() {}
 
     /** Returns settings with access control on, in which all users have the same secret. */
-    static ClusterSettings.Builder withUsers(ClusterSecret clusterSecret, String userSecret, List<User.Builder> users) {
+    public static ClusterSettings.Builder withUsers(
+            ClusterSecret clusterSecret, String userSecret, List<User.Builder> users) {
         SecureRandom random = new SecureRandom();
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()

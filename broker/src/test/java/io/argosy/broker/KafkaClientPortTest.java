@@ -17,11 +17,14 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactor
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -39,7 +42,7 @@ final class KafkaClientPortTest {
 
     @BeforeAll
     static void start() throws Exception {
-        server = new FileConfiguredBroker(directory, "client.kafka: true", "client.openTo: this-machine");
+        server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
         await().until(() -> serves(server.broker, false));
     }
 
@@ -67,6 +70,20 @@ final class KafkaClientPortTest {
     }
 
     @Test
+    void remotingHeaderMayBeginWithWhiteSpace() throws Exception {
+        byte[] header = "\n{\"code\":106,\"opaque\":7}".getBytes(StandardCharsets.UTF_8);
+        try (Socket socket = connect(server.broker, false)) {
+            socket.getOutputStream()
+                    .write(ByteBuffer.allocate(8)
+                            .putInt(4 + header.length)
+                            .putInt(header.length)
+                            .array());
+            socket.getOutputStream().write(header);
+            assertThat(RemotingSocket.read(socket).opaque()).isEqualTo(7);
+        }
+    }
+
+    @Test
     void remotingHeaderWhoseLengthLooksLikeApiVersionsIsRejectedByRemoting() throws Exception {
         try (Socket socket = connect(server.broker, false)) {
             socket.getOutputStream().write(routeRequest(false, "x".repeat(18 << 16)));
@@ -75,10 +92,10 @@ final class KafkaClientPortTest {
     }
 
     @Test
-    void accessControlClosesOpenAndNewConnections() throws Exception {
+    void accessControlClosesOpenAndNewAnonymousConnections() throws Exception {
         try (var open = new KafkaTestClient(connect(server.broker, false))) {
             setAccessMode(AccessMode.ACCESS_MODE_LOG);
-            open.call(new ApiVersionsRequestData(), 0);
+            open.call(new InitProducerIdRequestData(), 0);
             setAccessMode(AccessMode.ACCESS_MODE_ON);
             assertThat(open.isClosedByBroker()).isTrue();
             assertThat(serves(server.broker, false)).isFalse();
@@ -105,7 +122,7 @@ final class KafkaClientPortTest {
     @LongRun
     @ParameterizedTest
     @CsvSource({
-        "client.remoting: true, '', false, false",
+        "client.kafka: false, '', false, false",
         "client.kafka: true, client.remoting: false, true, true",
         "client.kafka: true, client.tls: required, false, true",
         "client.kafka: true, client.openTo: users, false, false"
@@ -158,7 +175,7 @@ final class KafkaClientPortTest {
 
     private static boolean serves(Broker broker, boolean tls) throws Exception {
         try (var client = new KafkaTestClient(connect(broker, tls))) {
-            client.send(new ApiVersionsRequestData(), 0);
+            client.send(new InitProducerIdRequestData(), 0);
             return !client.isClosedByBroker();
         }
     }

@@ -238,7 +238,6 @@ final class LocalCluster implements AutoCloseable {
                         dataDir(directory, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
-                .withKafka(true)
                 .withKafkaLocalAdmin(true)
                 .withRaft(new BrokerConfig.Raft(timing(), limits, storage));
     }

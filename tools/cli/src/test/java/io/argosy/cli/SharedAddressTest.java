@@ -116,7 +116,6 @@ final class SharedAddressTest {
         ReplicaAddresses own = requireNonNull(internal.get(id));
         return Broker.start(
                 config.withListen(new BrokerConfig.Listen(own.client(), own.peer(), own.admin(), ops))
-                        .withKafka(true)
                         .withRaft(TestClusters.raftConfig(3)),
                 FatalErrorHandler.HALT);
     }

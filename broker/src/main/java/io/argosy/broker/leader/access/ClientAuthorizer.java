@@ -152,9 +152,18 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return blockIfAnonymous(table.identifyCaller(headers), headers.fromRemoteHost());
     }
 
-    /** Returns the identity of a client whose protocol has no authentication. */
-    public AuthenticationResult identifyAnonymous(ClientConnection connection) {
-        return blockIfAnonymous(AuthenticationResult.NONE, connection.isRemoteHost());
+    /** Identifies a client that has presented no access key, by its TLS certificate if it has one. */
+    public AuthenticationResult identify(ClientConnection connection) {
+        return blockIfAnonymous(
+                connection.user().isEmpty()
+                        ? AuthenticationResult.NONE
+                        : table.identifyByCertificate(connection.user(), connection.certificateIssuedMillis()),
+                connection.isRemoteHost());
+    }
+
+    /** Returns false while a new broker group waits for the users of the cluster. */
+    public boolean knowsUsers() {
+        return !table.isAccessControlOff() || settingsSynced.getAsBoolean();
     }
 
     /**
@@ -175,11 +184,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
             return Optional.empty();
         }
         AuthenticationResult key = signed.get();
-        AuthenticationResult identity =
-                key.equals(AuthenticationResult.NONE) && !connection.user().isEmpty()
-                        ? table.identifyByCertificate(connection.user(), connection.certificateIssuedMillis())
-                        : key;
-        return anonymousRemoteAccessError(blockIfAnonymous(identity, true)).map(BrokerError::text);
+        return anonymousRemoteAccessError(
+                        key.equals(AuthenticationResult.NONE) ? identify(connection) : blockIfAnonymous(key, true))
+                .map(BrokerError::text);
     }
 
     private Optional<BrokerError> anonymousRemoteAccessError(AuthenticationResult identity) {
@@ -284,6 +291,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     @Override
+    public Action offsetLookupAction(Caller caller, Resource resource, String name) {
+        return table.allows(caller.identity().user(), AccessPermission.forAction(Action.DESCRIBE, resource, name))
+                ? Action.DESCRIBE
+                : Action.SUBSCRIBE;
+    }
+
+    @Override
     public BrokerError permissionDeniedError(Caller caller, AccessPermission wanted) {
         return permissionDeniedError(
                 caller, List.of(AccessPermission.forAction(wanted.action(), wanted.resource(), wanted.name())));
@@ -368,9 +382,14 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         if (denied.isPresent() || now.isAccessControlOff() || now.isAuthorizationLogOnly()) {
             return denied;
         }
-        Caller caller = new Session(headers.clientId(), identifyForwardedClient(headers), address);
+        return routeLookupError(new Session(headers.clientId(), identifyForwardedClient(headers), address), topic);
+    }
+
+    /** Checks the lookup of a client that {@link OpenTo} admits, and records a missing permission. */
+    public Optional<BrokerError> routeLookupError(Caller caller, String topic) {
+        AccessTable now = table;
         String user = caller.identity().user();
-        if (hasAnyPermission(now, user, topic)) {
+        if (now.isAccessControlOff() || now.isAuthorizationLogOnly() || hasAnyPermission(now, user, topic)) {
             return Optional.empty();
         }
         AccessPermission read = AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, topic);

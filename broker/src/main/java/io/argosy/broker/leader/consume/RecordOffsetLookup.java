@@ -48,7 +48,7 @@ final class RecordOffsetLookup {
         this.batches = batches;
         this.index = service.queues;
         this.caller = caller;
-        this.topics = new AuthorizedTopicLookup(service.topicAccess, caller, Use.ACKNOWLEDGE);
+        this.topics = new AuthorizedTopicLookup(service.topicAccess, caller, Use.LOOK_UP);
         this.queries = queries;
         this.completion = completion;
     }

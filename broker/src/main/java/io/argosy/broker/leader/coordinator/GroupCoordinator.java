@@ -199,6 +199,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         // A client expects to see a commit that it has sent before, even if it has not waited for the response.
         serve(
                 context,
+                dependencies.topicAccess().authorizer().offsetLookupAction(context, Resource.GROUP, name),
                 name,
                 completion,
                 group -> progress.onCommit(outcome -> {
@@ -258,6 +259,15 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     }
 
     private void serve(Caller caller, String name, GroupCompletion<?> completion, Consumer<RebalancingGroup> action) {
+        serve(caller, Action.SUBSCRIBE, name, completion, action);
+    }
+
+    private void serve(
+            Caller caller,
+            Action needed,
+            String name,
+            GroupCompletion<?> completion,
+            Consumer<RebalancingGroup> action) {
         progress.runAsLeader(completion, () -> {
             syncLeadership();
             if (term == NOT_LEADING) {
@@ -265,7 +275,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                 return;
             }
             try {
-                authorize(caller, name);
+                authorize(caller, needed, name);
                 action.accept(groups.computeIfAbsent(name, this::load));
             } catch (BrokerError error) {
                 completion.reject(error);
@@ -277,14 +287,14 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         });
     }
 
-    private void authorize(Caller caller, String group) {
+    private void authorize(Caller caller, Action needed, String group) {
         features.disabledReason(Feature.KAFKA_PROTOCOL).ifPresent(reason -> {
             throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
         });
         ResourceNames.groupNameError(group).ifPresent(problem -> {
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
         });
-        dependencies.topicAccess().authorizer().require(caller, Action.SUBSCRIBE, Resource.GROUP, group);
+        dependencies.topicAccess().authorizer().require(caller, needed, Resource.GROUP, group);
     }
 
     /** Checks a request that may create the consumer group, or use topics that its members do not subscribe to. */

@@ -36,7 +36,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
         CheckedCommit commit = new CheckedCommit(new LinkedHashMap<>(), new LinkedHashSet<>(), new HashMap<>());
         Map<String, BrokerError> errorsByTopic = new HashMap<>();
         offsets.forEach((queue, offset) -> {
-            Optional<GroupQueueKey> key = resolve(caller, group, queue, errorsByTopic);
+            Optional<GroupQueueKey> key = resolve(caller, Use.ACKNOWLEDGE, group, queue, errorsByTopic);
             if (key.isEmpty()) {
                 commit.errors.put(queue, errorsByTopic.getOrDefault(queue.topic(), noSuchQueue()));
             } else if (offset.metadata().length() > METADATA_CHARS_MAX) {
@@ -59,7 +59,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
         long metadataChars = 0;
         Set<Integer> ackedTopicIds = Set.copyOf(table.topicIdsReadWithLeases(group));
         for (QueueName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
-            Optional<CommittedOffset> offset = resolve(caller, group, queue, found.errorsByTopic())
+            Optional<CommittedOffset> offset = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic())
                     .flatMap(key -> resumeOffset(key, ackedTopicIds));
             if (offset.isPresent()) {
                 found.offsets().put(queue, offset.get());
@@ -86,12 +86,12 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
 
     /** Returns empty if the queue does not exist or its topic has an error, which is created only once. */
     private Optional<GroupQueueKey> resolve(
-            Caller caller, String group, QueueName queue, Map<String, BrokerError> errorsByTopic) {
+            Caller caller, Use use, String group, QueueName queue, Map<String, BrokerError> errorsByTopic) {
         if (errorsByTopic.containsKey(queue.topic())) {
             return Optional.empty();
         }
         try {
-            return Optional.of(access.requireAuthorizedTopic(caller, Use.ACKNOWLEDGE, queue.topic()))
+            return Optional.of(access.requireAuthorizedTopic(caller, use, queue.topic()))
                     .filter(topic -> queue.queueId() >= 0 && queue.queueId() < topic.queueCount())
                     .map(topic -> new GroupQueueKey(group, topic.topicId(), queue.queueId()));
         } catch (BrokerError error) {
@@ -106,15 +106,19 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
     }
 
     boolean mayRead(Caller caller, String topic) {
+        return allows(caller, Action.SUBSCRIBE, topic);
+    }
+
+    private boolean allows(Caller caller, Action action, String topic) {
         return ResourceNames.topicNameError(topic).isEmpty()
-                && access.authorizer().allows(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
+                && access.authorizer().allows(caller, action, Resource.TOPIC, topic);
     }
 
     private Set<QueueName> readableQueues(Caller caller, String group) {
         Set<QueueName> queues = new LinkedHashSet<>();
         table.unreadByTopic(group).forEach((topicId, started) -> {
             String topic = access.topics().nameOf(topicId);
-            if (mayRead(caller, topic)) {
+            if (allows(caller, access.authorizer().offsetLookupAction(caller, Resource.TOPIC, topic), topic)) {
                 started.forEach(queue -> queues.add(new QueueName(topic, queue.queueId())));
             }
         });

@@ -128,6 +128,11 @@ public final class BackupFence {
             }
 
             @Override
+            public Action offsetLookupAction(Caller caller, Resource resource, String name) {
+                return authorizer.offsetLookupAction(caller, resource, name);
+            }
+
+            @Override
             public BrokerError permissionDeniedError(Caller caller, AccessPermission missing) {
                 return authorizer.permissionDeniedError(caller, missing);
             }

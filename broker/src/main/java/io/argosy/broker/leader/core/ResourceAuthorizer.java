@@ -27,6 +27,11 @@ public interface ResourceAuthorizer {
         }
     }
 
+    /** Returns which permission to check for a lookup of offsets: describe if the caller has it, and otherwise subscribe. */
+    default Action offsetLookupAction(Caller caller, Resource resource, String name) {
+        return Action.SUBSCRIBE;
+    }
+
     /**
      * Counts a new topic or consumer group against the number that the user may create. Does nothing if the topic or
      * group already exists. Call this after the permission check, and before executing a request that may create the

@@ -39,6 +39,8 @@ public record TopicAccessChecker(
          * while reading from the topic is disabled.
          */
         ACKNOWLEDGE(Action.SUBSCRIBE),
+        /** Looking up offsets in a request that monitoring tools use too, so the describe permission also allows it. */
+        LOOK_UP(Action.SUBSCRIBE),
         /** Publishing messages. */
         WRITE(Action.PUBLISH);
 
@@ -65,7 +67,8 @@ public record TopicAccessChecker(
                         throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
                     });
         }
-        authorizer.require(caller, use.action, Resource.TOPIC, name);
+        Action action = use == Use.LOOK_UP ? authorizer.offsetLookupAction(caller, Resource.TOPIC, name) : use.action;
+        authorizer.require(caller, action, Resource.TOPIC, name);
         // This check of the topic's read and write switches must follow the permission check. Otherwise its error would
         // reveal to an unauthorized client that the topic exists.
         topic.ifPresent(found -> requireTopicAllows(found, use));
@@ -135,7 +138,7 @@ public record TopicAccessChecker(
         boolean open = switch (use) {
             case READ -> topic.permission().mayRead();
             case WRITE -> topic.permission().mayWrite();
-            case ACKNOWLEDGE -> true;
+            case ACKNOWLEDGE, LOOK_UP -> true;
         };
         if (!open) {
             throw new BrokerError(

@@ -197,7 +197,11 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     }
 
     private Topic describeByName(Caller caller, String name, BrokerError ifMissing) {
-        Optional<BrokerError> error = rejection(caller, name);
+        // A client gives up after this error, so only the lookup can record the missing permission.
+        Optional<BrokerError> error = rejection(caller, name)
+                .map(found -> found.code() == ErrorCode.FORBIDDEN
+                        ? dependencies.authorizer.routeLookupError(caller, name).orElse(found)
+                        : found);
         return topics.topic(name)
                 .filter(topic -> error.isEmpty())
                 .map(this::toTopic)
@@ -206,7 +210,12 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     }
 
     private Topic describeByUuid(Caller caller, UUID uuid, BrokerError ifMissing) {
-        Optional<TopicView> found = find(uuid);
+        // IDs can be guessed, so that of a hidden topic must get the same error as an unused one.
+        Optional<TopicView> found = find(uuid)
+                .filter(topic -> dependencies
+                        .authorizer
+                        .topicVisibilityError(caller, topic.name())
+                        .isEmpty());
         Optional<BrokerError> error = found.flatMap(topic -> rejection(caller, topic.name()));
         return found.filter(topic -> error.isEmpty())
                 .map(this::toTopic)

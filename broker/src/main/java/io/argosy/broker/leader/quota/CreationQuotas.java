@@ -45,6 +45,11 @@ public record CreationQuotas(
     }
 
     @Override
+    public Action offsetLookupAction(Caller caller, Resource resource, String name) {
+        return authorizer.offsetLookupAction(caller, resource, name);
+    }
+
+    @Override
     public BrokerError permissionDeniedError(Caller caller, AccessPermission missing) {
         return authorizer.permissionDeniedError(caller, missing);
     }

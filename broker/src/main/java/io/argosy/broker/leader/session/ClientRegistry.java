@@ -377,6 +377,15 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
+    /** Adds or updates a Kafka producer, which is renewed and removed like a member. It connects to the leader. */
+    public void putKafkaProducer(String key, String address, List<String> topics) {
+        TrackedClient client = getOrAdd(key);
+        client.library = ClientLibraryInfo.ofKafkaMember(address);
+        client.type = ClientKind.PRODUCER;
+        client.replica = selfId;
+        onPublishTopics(key, topics);
+    }
+
     /** Keeps a member from expiring, and returns whether it is tracked. */
     public boolean renewKafkaMember(String key) {
         TrackedClient client = clients.get(key);

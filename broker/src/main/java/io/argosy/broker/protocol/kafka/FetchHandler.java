@@ -7,7 +7,9 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RecordReader;
 import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
+import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.wire.access.Quota;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
@@ -42,6 +44,10 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     /** The records by position in the list of queues that are read. Guarded by this. */
     private final Map<Integer, ByteBuf> records = new HashMap<>();
 
+    // The totals of the response. Guarded by this.
+    private long recordCount;
+    private long recordBytes;
+
     FetchHandler(Services services, Fetch.Request request, KafkaCall<Fetch.Response> call) {
         super(services, call);
         this.request = request;
@@ -54,7 +60,9 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         }
         List<QueueRead> queues = new ArrayList<>();
         for (Fetch.RequestTopic topic : request.topics()) {
-            Optional<String> name = nameOf(topic);
+            // IDs can be guessed, so that of a hidden topic must get the same error as an unused one.
+            Optional<String> name =
+                    nameOf(topic).filter(found -> call.version() < FIRST_VERSION_WITH_TOPIC_IDS || call.maySee(found));
             KafkaError topicError = request.replicaId() >= 0
                     ? call.rejected(
                             KafkaError.NOT_LEADER_OR_FOLLOWER,
@@ -96,22 +104,34 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
                 .orElse(KafkaError.NONE);
     }
 
+    /** A response has about one second of the user's quotas at most, so that the throttle time stays short. */
     @Override
     public int bytesMax() {
-        return (int) call.responseBudget().suggestedReservationBytes(RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
+        long wanted = Math.min(RESPONSE_BYTES_MAX, call.rateLimit(Quota.BYTES_OUT));
+        return (int) call.responseBudget().suggestedReservationBytes(wanted, FREE_MEMORY_DIVISOR);
     }
 
     @Override
     public synchronized boolean add(int position, List<FetchedRecordBatch> batches, int sizeBytes) {
-        if (!call.tryReserveResponse(sizeBytes)) {
+        long recordsMax = call.rateLimit(Quota.MESSAGES_OUT);
+        if (recordCount >= recordsMax || !call.tryReserveResponse(sizeBytes)) {
             return false;
         }
         ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
         records.put(position, buffer);
         ByteBuffer target = buffer.nioBuffer(0, sizeBytes);
-        batches.forEach(batch -> batch.writeTo(target));
-        buffer.writerIndex(sizeBytes);
+        for (int i = 0; i < batches.size() && recordCount < recordsMax; i++) {
+            FetchedRecordBatch batch = batches.get(i);
+            batch.writeTo(target);
+            buffer.writerIndex(buffer.writerIndex() + batch.sizeBytes());
+            recordCount += batch.endOffset() - batch.baseOffset();
+        }
+        recordBytes += buffer.readableBytes();
         return true;
+    }
+
+    private synchronized int chargeQuotas() {
+        return call.charge(TrafficDirection.OUT, recordCount, recordBytes);
     }
 
     /** Hands over the buffers, which the caller must release. */
@@ -189,7 +209,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             }
             topics.add(new Fetch.ResponseTopic(topic.topic(), topic.topicId(), partitions));
         }
-        return new Fetch.Response(0, KafkaError.NONE, 0, topics, Node.endpointsOf(leader));
+        return new Fetch.Response(chargeQuotas(), KafkaError.NONE, 0, topics, Node.endpointsOf(leader));
     }
 
     private static boolean namesLeader(KafkaError error) {

@@ -11,6 +11,7 @@ final class IncomingFrame {
     static final int OVERHEAD_BYTES = 4 << 10;
 
     final KafkaHandlerTable.Entry<?, ?> entry;
+    final MemoryShares memory;
     final long startNanos;
     private final int size;
     private final ByteBudget budget;
@@ -19,10 +20,11 @@ final class IncomingFrame {
     private byte @Nullable [] bytes;
     private int filled;
 
-    IncomingFrame(KafkaHandlerTable.Entry<?, ?> entry, int size, ByteBudget budget, long startNanos) {
+    IncomingFrame(KafkaHandlerTable.Entry<?, ?> entry, int size, MemoryShares memory, long startNanos) {
         this.entry = entry;
         this.size = size;
-        this.budget = budget;
+        this.memory = memory;
+        this.budget = memory.requests();
         this.startNanos = startNanos;
     }
 

@@ -1,12 +1,13 @@
 package io.argosy.broker.protocol.kafka;
 
-import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.route.RouteSource;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** The reasons for which the broker serves no request of a Kafka client. */
 final class KafkaAdmission {
@@ -27,12 +28,17 @@ final class KafkaAdmission {
         return Optional.empty();
     }
 
-    /** A Kafka client is anonymous even with a certificate, because this protocol does not apply the quotas of users. */
-    static Optional<String> clientRejection(ClientAuthorizer authorizer, ClientConnection client) {
-        return authorizer
-                .identityError(authorizer.identifyAnonymous(client))
-                .map(error -> error.code() == ErrorCode.UNAUTHORIZED
-                        ? "access control or client.openTo requires a user, and Kafka clients cannot authenticate"
-                        : error.text());
+    /**
+     * Returns a check that rejects clients until a starting replica has caught up. Before that, its users are missing or
+     * outdated, and no leader checks a login or a Metadata request again.
+     */
+    static Supplier<Optional<String>> startupRejection(LeadershipView leadership, BooleanSupplier isCaughtUp) {
+        // A replica that is elected while it still replays its log does not know the commit index yet.
+        AtomicBoolean hadLeader = new AtomicBoolean();
+        leadership.onChange(
+                () -> hadLeader.compareAndSet(false, leadership.view().leader().isPresent()));
+        return () -> leadership.view().isLeader() || (hadLeader.get() && isCaughtUp.getAsBoolean())
+                ? Optional.empty()
+                : Optional.of("this replica is starting, and may not know the current users yet");
     }
 }

@@ -1,15 +1,19 @@
 package io.argosy.broker.protocol.kafka;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.quota.TrafficDirection;
+import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.protocol.kafka.KafkaRequestReporter.CloseCause;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.Quota;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +46,7 @@ final class KafkaCall<R> {
     private final String clientId;
     private final CallContext context;
     private final long startNanos;
+    private final MemoryShares memory;
     private final Runnable releaseRequest;
     private final AtomicBoolean ending = new AtomicBoolean();
 
@@ -61,19 +66,25 @@ final class KafkaCall<R> {
     private long responseBytes;
     private long sessionBytes;
 
-    KafkaCall(KafkaConnection owner, KafkaApi<?, R> api, RequestDecoder.Decoded<?> request, Runnable releaseRequest) {
+    KafkaCall(
+            KafkaConnection owner,
+            KafkaApi<?, R> api,
+            RequestDecoder.Decoded<?> request,
+            MemoryShares memory,
+            Runnable releaseRequest) {
         this.owner = owner;
         this.protocol = owner.protocol;
         this.api = api;
         this.version = request.version();
         this.correlationId = request.correlationId();
         this.clientId = request.clientId();
+        this.memory = memory;
         this.releaseRequest = releaseRequest;
         this.startNanos = protocol.timers.nanoTime();
         String address = owner.client.address();
         this.context = new CallContext(
                 KafkaRequestReporter.printable(clientId, NAME_CHARS_MAX) + "@" + address,
-                AuthenticationResult.NONE,
+                owner.login.identity(),
                 address,
                 "",
                 owner.softwareVersion,
@@ -159,7 +170,7 @@ final class KafkaCall<R> {
     }
 
     ByteBudget responseBudget() {
-        return owner.responseBudget;
+        return memory.responses();
     }
 
     /** Reserves further memory for the response, until it is written or the connection closes. */
@@ -174,14 +185,45 @@ final class KafkaCall<R> {
     /** Reserves memory that is released with the request. A call may hold it while it waits. */
     boolean tryReserveSessionMemory(long bytes) {
         synchronized (lock) {
-            boolean reserved = state == State.RUNNING && sessionBudget().tryReserve(bytes);
+            boolean reserved = state == State.RUNNING && memory.sessions().tryReserve(bytes);
             sessionBytes += reserved ? bytes : 0;
             return reserved;
         }
     }
 
-    private ByteBudget sessionBudget() {
-        return owner.client.limits().anonymousSessionMemoryBudget();
+    long elapsedNanos() {
+        return protocol.timers.nanoTime() - startNanos;
+    }
+
+    /** Returns whether the caller may know that the topic exists. */
+    boolean maySee(String topic) {
+        return protocol.users.authorizer().topicVisibilityError(context, topic).isEmpty();
+    }
+
+    /** Returns how much a rate quota allows the caller per second; {@code Long.MAX_VALUE} if it is not set. */
+    long rateLimit(Quota rate) {
+        return quota().map(quota -> quota.limit(rate))
+                .filter(limit -> limit > 0)
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /** Charges traffic to the caller's rate quotas, and returns the throttle time for the response, in milliseconds. */
+    int charge(TrafficDirection direction, long records, long bytes) {
+        UserQuota quota = quota().orElse(null);
+        if (quota == null) {
+            return 0;
+        }
+        long now = protocol.timers.nanoTime();
+        quota.charge(direction, records, bytes, now);
+        var exhausted = quota.exhaustedQuota(direction, now);
+        exhausted.ifPresent(found -> quota.countThrottled(found.quota()));
+        return exhausted
+                .map(found -> (int) TimeUnit.NANOSECONDS.toMillis(found.waitNanos()))
+                .orElse(0);
+    }
+
+    private Optional<UserQuota> quota() {
+        return protocol.users.quotas().quotaOf(context);
     }
 
     /** Logs and counts an error that the response will have, once for all partitions, and returns it. */
@@ -197,11 +239,19 @@ final class KafkaCall<R> {
 
     /** Encodes the response before it returns. It retains record buffers, so the caller still releases its reference. */
     void respond(R response) {
+        respondWith(() -> ResponseEncoder.encode(api, version, correlationId, response, allocator()));
+    }
+
+    void respondWithoutHeader(ByteString token) {
+        respondWith(() -> allocator().ioBuffer().writeInt(token.size()).writeBytes(token.toByteArray()));
+    }
+
+    private void respondWith(Supplier<ByteBuf> encoder) {
         if (!ending.compareAndSet(false, true) || isCancelled()) {
             return;
         }
         try {
-            ByteBuf frame = ResponseEncoder.encode(api, version, correlationId, response, allocator());
+            ByteBuf frame = encoder.get();
             if (!tryEndWith(frame)) {
                 frame.release();
                 close(CloseCause.MEMORY_FULL, "the memory for responses is full");
@@ -361,7 +411,7 @@ final class KafkaCall<R> {
         if (requestHolders.decrementAndGet() == 0) {
             releaseRequest.run();
             if (sessionBytes > 0) {
-                sessionBudget().release(sessionBytes);
+                memory.sessions().release(sessionBytes);
             }
         }
     }

@@ -2,10 +2,14 @@ package io.argosy.broker.protocol.kafka;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.protocol.kafka.KafkaRequestReporter.CloseCause;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.NonGrpcProtocol;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.Quota;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -57,9 +61,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
 
     final KafkaProtocol protocol;
     final ClientConnection client;
-    final ByteBudget responseBudget;
+    final KafkaLogin login;
+    final ProducerRegistration producer;
     final Map<Class<?>, Object> handlerStates = new ConcurrentHashMap<>();
-    private final ByteBudget requestBudget;
+    private final KafkaThrottle throttle;
     private final Optional<String> portRejection;
     private final AtomicBoolean wakeScheduled = new AtomicBoolean();
     private final AtomicInteger requestCount = new AtomicInteger();
@@ -73,6 +78,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private final Deque<KafkaCall<?>> calls = new ArrayDeque<>();
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
     private @Nullable IncomingFrame incoming;
+    private AccessTable permissions = AccessTable.NONE;
+    private boolean inputBegan;
     private boolean inputEnded;
     private boolean drainStarted;
     private boolean closed;
@@ -85,8 +92,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         this.protocol = protocol;
         this.client = client;
         this.portRejection = portRejection;
-        this.requestBudget = client.perCallerBudgetOf(client.limits().requestBudget(), "");
-        this.responseBudget = client.perCallerBudgetOf(client.limits().responseBudget(), "");
+        this.login = new KafkaLogin(protocol.users.authorizer(), client, protocol.timers::nanoTime);
+        this.producer = new ProducerRegistration(protocol.users.clients());
+        this.throttle = new KafkaThrottle(protocol.timers, this::wake);
         this.progressNanos = protocol.timers.nanoTime();
     }
 
@@ -108,6 +116,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             ReferenceCountUtil.release(message);
             return;
         }
+        inputBegan = true;
         input = ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(channel.alloc(), input, (ByteBuf) message);
         advance();
     }
@@ -146,6 +155,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
                 closeNow();
                 return;
             }
+            endFetchIfPermissionsChanged();
             Step step;
             int started = 0;
             do {
@@ -157,8 +167,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             } else if (step == Step.NEEDS_INPUT && inputEnded) {
                 closing = true;
             }
+            producer.renew();
             context().flush();
-            busy = !calls.isEmpty() || unwrittenResponses > 0 || incoming != null;
+            busy = !calls.isEmpty() || unwrittenResponses > 0 || incoming != null || throttle.isDelaying();
             checkTimeouts();
             continueReading(step);
             if (closing || inputEnded) {
@@ -174,11 +185,22 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     }
 
     private boolean isAdmitted() {
-        Optional<String> rejection = portRejection.isPresent() ? portRejection : protocol.rejection(client);
-        if (rejection.isPresent()) {
+        Optional<String> rejection =
+                portRejection.or(protocol::clusterRejection).or(login::check);
+        // A connection that has sent nothing can be a health check.
+        if (rejection.isPresent() && inputBegan) {
             reject(CloseCause.NOT_ADMITTED, rejection.get());
         }
         return rejection.isEmpty();
+    }
+
+    /** A fetch checks its permissions again when it stops waiting. */
+    private void endFetchIfPermissionsChanged() {
+        AccessTable current = protocol.users.authorizer().table();
+        if (current != permissions) {
+            permissions = current;
+            calls.stream().filter(call -> call.api == Fetch.API).forEach(KafkaCall::drain);
+        }
     }
 
     /** A blocked connection reads until it has the start of a request, so that it notices a disconnect. */
@@ -192,17 +214,23 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     }
 
     private Step startNextRequest() {
-        if (closing) {
+        // The outcome of each step of a login decides how the next bytes are read.
+        if (closing || (login.isPending() && !calls.isEmpty())) {
             return Step.BLOCKED;
         }
         if (incoming == null) {
-            if (input.readableBytes() >= Integer.BYTES && !acceptsSize(input.getInt(input.readerIndex()))) {
+            boolean raw = login.expectsRawToken();
+            if (input.readableBytes() >= Integer.BYTES
+                    && !acceptsSize(input.getInt(input.readerIndex()), raw ? 0 : FRAME_BYTES_MIN)) {
                 return Step.BLOCKED;
             }
-            if (input.readableBytes() < PREFIX_BYTES) {
+            if (input.readableBytes() < (raw ? Integer.BYTES : PREFIX_BYTES)) {
                 return Step.NEEDS_INPUT;
             }
-            incoming = beginFrame();
+            int keyIndex = input.readerIndex() + Integer.BYTES;
+            incoming = raw
+                    ? beginFrame(SaslAuthenticate.API.key, 0)
+                    : beginFrame(input.getShort(keyIndex), input.getShort(keyIndex + Short.BYTES));
         }
         IncomingFrame frame = incoming;
         if (frame == null) {
@@ -224,39 +252,59 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         return Step.STARTED;
     }
 
-    private boolean acceptsSize(int size) {
-        if (size < FRAME_BYTES_MIN || size > FRAME_BYTES_MAX) {
+    private boolean acceptsSize(int size, int sizeMin) {
+        if (size < sizeMin || size > FRAME_BYTES_MAX) {
             reject(
                     CloseCause.INVALID_FRAME,
-                    "a request has " + size + " bytes, but must have from " + FRAME_BYTES_MIN + " to "
-                            + FRAME_BYTES_MAX);
+                    "a request has " + size + " bytes, but must have from " + sizeMin + " to " + FRAME_BYTES_MAX);
             return false;
         }
         return true;
     }
 
-    /** Checks the API of the next frame. Returns null if the frame is rejected, or must wait for earlier requests. */
-    private @Nullable IncomingFrame beginFrame() {
-        int size = input.getInt(input.readerIndex());
-        int key = input.getShort(input.readerIndex() + Integer.BYTES);
-        int version = input.getShort(input.readerIndex() + Integer.BYTES + Short.BYTES);
+    /** Checks the API of the next frame. Returns null if the frame is rejected, or must wait. */
+    private @Nullable IncomingFrame beginFrame(int key, int version) {
         KafkaHandlerTable.Entry<?, ?> entry = protocol.handlers.find(key, version);
         if (entry == null) {
             reject(CloseCause.UNSUPPORTED_API, "version " + version + " of API key " + key + " is not supported");
         } else if (context().channel().isWritable()
                 && calls.size() < OPEN_REQUESTS_MAX
-                && (calls.isEmpty() || calls.getLast().mayOverlapWith(entry.api()))) {
-            input.skipBytes(Integer.BYTES);
-            return new IncomingFrame(entry, size, requestBudget, protocol.timers.nanoTime());
+                && (calls.isEmpty() || calls.getLast().mayOverlapWith(entry.api()))
+                && admitsRequest(entry.api())) {
+            MemoryShares memory = login.isPending()
+                    ? MemoryShares.beforeLogin()
+                    : MemoryShares.of(client, login.identity().user());
+            return new IncomingFrame(entry, input.readInt(), memory, protocol.timers.nanoTime());
         }
         return null;
     }
 
+    private boolean admitsRequest(KafkaApi<?, ?> api) {
+        Optional<String> rejection = login.admit(api, input.getInt(input.readerIndex()));
+        // The user of a certificate is not charged while SASL can still replace it.
+        Optional<UserQuota> quota = login.isPending() || login.mayBegin()
+                ? Optional.empty()
+                : protocol.users.quotas().quotaOf(login::identity);
+        if (quota.isPresent() && !quota.get().admitsConnection(client)) {
+            rejection = Optional.of(quota.get().reject(Quota.CONNECTIONS).text());
+        }
+        rejection.ifPresent(reason -> reject(CloseCause.NOT_ADMITTED, reason));
+        return rejection.isEmpty() && !throttle.delays(api, quota);
+    }
+
+    private <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] bytes) {
+        if (!login.expectsRawToken()) {
+            return RequestDecoder.decode(api, bytes);
+        }
+        Q token = api.requestClass.cast(new SaslAuthenticate.Request(ByteString.copyFrom(bytes)));
+        return new RequestDecoder.Decoded<>(0, 0, "", token, bytes.length, false);
+    }
+
     private <Q, R> void start(KafkaHandlerTable.Entry<Q, R> entry, IncomingFrame frame, byte[] bytes) {
-        RequestDecoder.Decoded<Q> request = RequestDecoder.decode(entry.api(), bytes);
+        RequestDecoder.Decoded<Q> request = decode(entry.api(), bytes);
         // A request without records can wait for minutes, so it must not hold the memory that sends need.
         boolean keepsFrame = request.viewsFrame();
-        ByteBudget budget = keepsFrame ? requestBudget : client.limits().anonymousSessionMemoryBudget();
+        ByteBudget budget = keepsFrame ? frame.memory.requests() : frame.memory.sessions();
         int extraBytes = Math.max(0, request.heapBytes() - IncomingFrame.OVERHEAD_BYTES);
         if (extraBytes > 0
                 && !(keepsFrame ? budget.tryReserveAlreadyReceivedBytes(extraBytes) : budget.tryReserve(extraBytes))) {
@@ -268,7 +316,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             frame.release();
         }
         int heldBytes = extraBytes + (keepsFrame ? frame.reservationBytes() : 0);
-        KafkaCall<R> call = new KafkaCall<>(this, entry.api(), request, () -> budget.release(heldBytes));
+        KafkaCall<R> call = new KafkaCall<>(this, entry.api(), request, frame.memory, () -> budget.release(heldBytes));
         calls.add(call);
         requestCount.incrementAndGet();
         try {
@@ -364,6 +412,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         closing = true;
         closed = true;
         protocol.remove(this);
+        producer.close();
+        throttle.endDelay();
         releaseInput();
         releaseIncoming();
         calls.forEach(KafkaCall::discard);

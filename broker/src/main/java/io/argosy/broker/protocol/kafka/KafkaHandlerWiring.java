@@ -12,6 +12,7 @@ import io.argosy.wire.grpc.DaemonThreads;
 import java.security.SecureRandom;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Assembles the Kafka protocol. */
@@ -25,7 +26,11 @@ public final class KafkaHandlerWiring {
      * @param localAdmin the setting {@code client.kafkaLocalAdmin}
      */
     public static NonGrpcProtocol start(
-            BrokerServices services, Supplier<DelegatedAdmin> admin, boolean localAdmin, ComponentLifecycle lifecycle) {
+            BrokerServices services,
+            Supplier<DelegatedAdmin> admin,
+            boolean localAdmin,
+            BooleanSupplier isCaughtUp,
+            ComponentLifecycle lifecycle) {
         // The request memory bounds the queue, because every task holds the memory of its request.
         ThreadPoolExecutor workers =
                 DaemonThreads.pool("kafka-worker-" + services.self(), 2, 60, new LinkedBlockingQueue<>());
@@ -38,10 +43,13 @@ public final class KafkaHandlerWiring {
         KafkaHandlerTable handlers =
                 handlers(services.api(), services.metadata(), services.leadership(), services.timers(), access);
         new AdminHandlerWiring(handlers, services, admin, access).register();
+        var startupRejection = KafkaAdmission.startupRejection(services.leadership(), isCaughtUp);
         return new KafkaProtocol(
                 handlers,
-                () -> KafkaAdmission.clusterRejection(services.features(), services.routes()),
-                client -> KafkaAdmission.clientRejection(services.authorizer(), client),
+                () -> startupRejection
+                        .get()
+                        .or(() -> KafkaAdmission.clusterRejection(services.features(), services.routes())),
+                new KafkaProtocol.Users(services.authorizer(), services.quotas(), services.clients()),
                 workers,
                 services.timers(),
                 NonGrpcProtocol.DRAIN_TIMEOUT,
@@ -55,6 +63,9 @@ public final class KafkaHandlerWiring {
             MonotonicScheduler timers,
             AuthorizedOperations operations) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
+        SaslHandler sasl = new SaslHandler();
+        handlers.add(SaslHandshake.API, sasl::handshake);
+        handlers.add(SaslAuthenticate.API, sasl::authenticate);
         MetadataHandler metadata = new MetadataHandler(cluster, operations);
         handlers.add(Metadata.API, metadata::describeTopics);
         handlers.add(DescribeCluster.API, metadata::describeCluster);

@@ -1,6 +1,9 @@
 package io.argosy.broker.protocol.kafka;
 
+import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.common.ProtocolMetrics;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.NonGrpcProtocol;
@@ -12,39 +15,38 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Recognizes Kafka clients on the client port, and holds what their connections share. */
 final class KafkaProtocol implements NonGrpcProtocol {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** The parts of the broker that know the users and their clients. */
+    record Users(ClientAuthorizer authorizer, UserQuotaRegistry quotas, ClientRegistry clients) {}
+
     final KafkaHandlerTable handlers;
+    final Users users;
     final Executor workers;
     final MonotonicScheduler timers;
     final Duration drainTimeout;
     final KafkaRequestReporter reporter;
     private final Supplier<Optional<String>> clusterRejection;
-    private final Function<ClientConnection, Optional<String>> clientRejection;
     private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
     private volatile Optional<String> lastClusterRejection = Optional.empty();
 
-    /**
-     * @param clusterRejection why no client is served; evaluated for each new connection and once per second
-     * @param clientRejection why one client is not served; also evaluated before requests start and responses are written
-     */
+    /** @param clusterRejection why no client is served; evaluated for each new connection and once per second */
     KafkaProtocol(
             KafkaHandlerTable handlers,
             Supplier<Optional<String>> clusterRejection,
-            Function<ClientConnection, Optional<String>> clientRejection,
+            Users users,
             Executor workers,
             MonotonicScheduler timers,
             Duration drainTimeout,
             ProtocolMetrics metrics) {
         this.handlers = handlers;
         this.clusterRejection = clusterRejection;
-        this.clientRejection = clientRejection;
+        this.users = users;
         this.workers = workers;
         this.timers = timers;
         this.drainTimeout = drainTimeout;
@@ -53,13 +55,15 @@ final class KafkaProtocol implements NonGrpcProtocol {
 
     /**
      * Tells Kafka from remoting. Both start with a size. Where Kafka has the API key and version, remoting has the form of
-     * its header (0 for JSON) and three bytes of header length. A correlation ID can look like the opening brace of JSON,
+     * its header (0 for JSON) and three bytes of header length. A correlation ID can look like the first character of JSON,
      * so the length must be possible too.
      */
     @Override
     public boolean recognizes(ByteBuf start) {
         int headerBytes = start.getUnsignedMedium(5);
-        boolean json = start.getByte(8) == '{' && headerBytes > Produce.API.versionMax && headerBytes < start.getInt(0);
+        boolean json = "{ \t\r\n".indexOf(start.getByte(8)) >= 0
+                && headerBytes > Produce.API.versionMax
+                && headerBytes < start.getInt(0);
         return start.getByte(4) == 0 && !json;
     }
 
@@ -68,9 +72,8 @@ final class KafkaProtocol implements NonGrpcProtocol {
         return new KafkaConnection(this, client, rejection);
     }
 
-    Optional<String> rejection(ClientConnection client) {
-        Optional<String> cluster = lastClusterRejection;
-        return cluster.isPresent() ? cluster : clientRejection.apply(client);
+    Optional<String> clusterRejection() {
+        return lastClusterRejection;
     }
 
     void add(KafkaConnection connection) {

@@ -9,6 +9,7 @@ import io.argosy.broker.api.RecordBatchPublisher;
 import io.argosy.broker.api.RecordBatchPublisher.Result;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.server.listener.DecompressionRateLimiter;
@@ -82,6 +83,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
 
         private boolean hasCompressedBatch;
         private long batchBytes;
+        private long recordCount;
+        private int throttleMillis;
         private volatile boolean redirects;
         private volatile MonotonicScheduler.Handle timeout = () -> {};
 
@@ -97,6 +100,9 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     partitions.add(partition);
                     hasCompressedBatch |= partition.header != null && !partition.header.hasCodec(RecordCodec.NONE);
                     batchBytes += bytes.remaining();
+                    recordCount += partition.header == null
+                            ? 0
+                            : Math.max(0, Math.min(partition.header.count(), RecordBatch.RECORDS_MAX));
                 }
             }
             this.unfinished = new AtomicInteger(partitions.size() + 1);
@@ -126,6 +132,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         FindCoordinatorHandler.transactionError(call),
                         "transactions are not supported; remove transactional.id");
             } else if (leadership.view().isLeader()) {
+                throttleMillis = call.charge(TrafficDirection.IN, recordCount, batchBytes);
                 propose();
                 startTimeout();
             } else {
@@ -203,7 +210,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 }
                 topics.add(new Produce.ResponseTopic(topic.name(), results));
             }
-            return new Produce.Response(topics, 0, Node.endpointsOf(leader));
+            return new Produce.Response(topics, throttleMillis, Node.endpointsOf(leader));
         }
 
         /** One batch and its result. A result that arrives after the timeout is ignored. */
@@ -231,7 +238,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 baseOffset = result.outcome().baseOffset();
                 minOffset = result.minOffset();
                 switch (result.outcome().status()) {
-                    case STORED, DUPLICATE -> end(KafkaError.NONE, "");
+                    case STORED, DUPLICATE -> {
+                        call.owner.producer.onStored(call.context(), queue.topic());
+                        end(KafkaError.NONE, "");
+                    }
                     case UNKNOWN_PRODUCER ->
                         end(
                                 unknownProducerError(),

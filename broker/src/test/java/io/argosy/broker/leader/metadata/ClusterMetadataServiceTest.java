@@ -268,7 +268,7 @@ final class ClusterMetadataServiceTest {
 
         assertThat(topicsOf(all)).containsExactly("shop.clicks 3");
         assertThat(topicsOf(named))
-                .containsExactly("t FORBIDDEN", "new FORBIDDEN", "shop.new TOPIC_NOT_FOUND", "? FORBIDDEN");
+                .containsExactly("t FORBIDDEN", "new FORBIDDEN", "shop.new TOPIC_NOT_FOUND", "? TOPIC_NOT_FOUND");
         assertThat(use("t")).isFalse();
         assertThat(use("shop.clicks")).isTrue();
     }

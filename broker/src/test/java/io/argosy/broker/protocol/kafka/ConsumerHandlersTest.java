@@ -81,7 +81,13 @@ class ConsumerHandlersTest {
         handlers.add(OffsetFetch.API, new GroupOffsetHandler(rejectingCoordinator(), reads.metadata())::fetch);
         var metrics = new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime);
         var protocol = new KafkaProtocol(
-                handlers, Optional::empty, any -> Optional.empty(), Runnable::run, timers, Duration.ofDays(1), metrics);
+                handlers,
+                Optional::empty,
+                EmbeddedKafkaPort.noUsers(),
+                Runnable::run,
+                timers,
+                Duration.ofDays(1),
+                metrics);
         channel = new EmbeddedChannel(
                 protocol.handler(ClientConnection.forForwardedClient(limits, "client:1"), Optional.empty()));
     }

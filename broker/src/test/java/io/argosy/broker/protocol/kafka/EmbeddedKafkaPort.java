@@ -8,14 +8,22 @@ import io.argosy.broker.api.ClusterMetadataApi.Description;
 import io.argosy.broker.api.ClusterMetadataApi.Leader;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.QuotaMeter;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
+import io.argosy.wire.auth.ClusterSecret;
 import io.grpc.netty.shaded.io.netty.buffer.UnpooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -32,11 +40,21 @@ public final class EmbeddedKafkaPort {
         protocol = new KafkaProtocol(
                 handlers,
                 Optional::empty,
-                client -> Optional.empty(),
+                noUsers(),
                 workers,
                 timers,
                 Duration.ofDays(1),
                 new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime));
+    }
+
+    static KafkaProtocol.Users noUsers() {
+        return new KafkaProtocol.Users(
+                new ClientAuthorizer(ClusterSecret.of(new byte[32]), InstantSource.fixed(Instant.EPOCH), () -> 0),
+                new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
+                new ClientRegistry(
+                        1,
+                        () -> 0,
+                        new LeaderMemoryBudget(1 << 20).accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS)));
     }
 
     /** Returns a new connection, which makes progress only while its caller runs its pending tasks. */

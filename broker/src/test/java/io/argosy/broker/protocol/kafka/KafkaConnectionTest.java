@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.leader.access.OpenTo;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.protocol.common.ProtocolMetrics;
 import io.argosy.server.listener.ByteBudget;
@@ -57,7 +58,7 @@ class KafkaConnectionTest {
     private final BlockingQueue<Runnable> workerTasks = new LinkedBlockingQueue<>();
     private final List<String> rejections = new CopyOnWriteArrayList<>();
     private volatile Optional<String> clusterRejection = Optional.empty();
-    private volatile Optional<String> clientRejection = Optional.empty();
+    private final KafkaProtocol.Users users = EmbeddedKafkaPort.noUsers();
     private Server server;
     private Socket socket;
     private KafkaTestClient client;
@@ -72,13 +73,7 @@ class KafkaConnectionTest {
         handlers.add(Produce.API, (request, call) -> produces.add(call));
         handlers.add(Fetch.API, (request, call) -> fetches.add(call));
         var protocol = new KafkaProtocol(
-                handlers,
-                () -> clusterRejection,
-                any -> clientRejection,
-                workerTasks::add,
-                timers,
-                drainTimeout,
-                new Rejections());
+                handlers, () -> clusterRejection, users, workerTasks::add, timers, drainTimeout, new Rejections());
         InetAddress loopback = InetAddress.getLoopbackAddress();
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(loopback, 0),
@@ -95,7 +90,7 @@ class KafkaConnectionTest {
 
     @AfterEach
     void stop() {
-        clientRejection = Optional.of("the test is over");
+        users.authorizer().denyAllUntilSettingsSynced(() -> false);
         client.close();
         server.shutdownNow();
         await().untilAsserted(() -> assertThat(
@@ -331,7 +326,7 @@ class KafkaConnectionTest {
         client.send(new FetchRequestData(), 12);
         var call = fetches.take();
         settle(call);
-        clientRejection = Optional.of("needs a user");
+        users.authorizer().openTo(OpenTo.USERS);
         call.respond(fetched(Unpooled.copyInt(1)));
         assertClosed("NOT_ADMITTED");
     }

@@ -7,12 +7,16 @@ import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestUtils;
@@ -57,6 +61,17 @@ public final class KafkaTestClient implements AutoCloseable {
 
     public KafkaTestClient clientId(String id) {
         clientId = id;
+        return this;
+    }
+
+    /** Logs in with the mechanism PLAIN, which must succeed. */
+    public KafkaTestClient logIn(String user, String secret) {
+        call(new SaslHandshakeRequestData().setMechanism("PLAIN"), 1);
+        byte[] token = ("\0" + user + "\0" + secret).getBytes(StandardCharsets.UTF_8);
+        SaslAuthenticateResponseData response = call(new SaslAuthenticateRequestData().setAuthBytes(token), 2);
+        if (response.errorCode() != 0) {
+            throw new AssertionError(response.errorMessage());
+        }
         return this;
     }
 

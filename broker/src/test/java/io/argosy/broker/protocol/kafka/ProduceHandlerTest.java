@@ -79,7 +79,7 @@ class ProduceHandlerTest {
         handlers.add(Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new Random(1)));
         var protocol = new KafkaProtocol(
-                handlers, Optional::empty, any -> Optional.empty(), workers, timers, Duration.ofHours(1), cluster);
+                handlers, Optional::empty, EmbeddedKafkaPort.noUsers(), workers, timers, Duration.ofHours(1), cluster);
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         TestListeners.selfSignedTls(),

@@ -59,7 +59,7 @@ public final class RandomKafkaMessages {
         return frame.array();
     }
 
-    ApiMessage request(ApiMessageType api, int version) {
+    public ApiMessage request(ApiMessageType api, int version) {
         return fill(api.newRequest(), struct(api.requestSchemas()[version], true), version);
     }
 

@@ -198,7 +198,7 @@ public final class AccessTable {
             return AuthenticationResult.invalid(SignatureDateValidator.NON_ASCII_DATE_TEXT);
         }
         String user = signature.get().accessKey();
-        return authenticateSigner(user, secret -> signature.get().matches(secret, signed));
+        return identifyBySecret(user, secret -> signature.get().matches(secret, signed));
     }
 
     /** Returns the access key that the client claims, or empty if none. It is unverified and can be any text. */
@@ -257,10 +257,11 @@ public final class AccessTable {
      * @param signature the Base64-encoded HMAC-SHA1 of the signed bytes
      */
     public AuthenticationResult identifyCaller(String accessKey, byte[] signed, String signature) {
-        return authenticateSigner(accessKey, secret -> RequestSignature.matches(secret, signed, signature));
+        return identifyBySecret(accessKey, secret -> RequestSignature.matches(secret, signed, signature));
     }
 
-    private AuthenticationResult authenticateSigner(String user, Predicate<byte[]> isBy) {
+    /** Identifies a client that claims to be the user, if {@code isBy} accepts one of that user's secrets. */
+    public AuthenticationResult identifyBySecret(String user, Predicate<byte[]> isBy) {
         Account account = accounts.get(user);
         if (account == null || !isSignatureValid(user, account, isBy)) {
             return unknownUser(user);

@@ -1,0 +1,135 @@
+package io.argosy.broker.protocol.kafka;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.access.AccessAuditor;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.name.HostPortFormat;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Handles SaslHandshake and SaslAuthenticate. A connection has one attempt to log in. A wrong secret fails in every access
+ * mode, because a SCRAM client accepts only a server that proves the same secret. A session has no lifetime, because {@link
+ * KafkaLogin} checks it continuously.
+ */
+final class SaslHandler {
+    private static final String PLAIN = "PLAIN";
+
+    /** Slows down guessing, and hides how long the check has taken. */
+    private static final long FAILURE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final int USER_CHARS_MAX = 128;
+
+    private final Map<String, Function<ByteString, SaslStep>> mechanisms = new TreeMap<>();
+
+    SaslHandler() {
+        mechanisms.put(PLAIN, SaslStep::ofPlain);
+        mechanisms.put("SCRAM-SHA-256", new ScramMechanism(256)::begin);
+        mechanisms.put("SCRAM-SHA-512", new ScramMechanism(512)::begin);
+    }
+
+    void handshake(SaslHandshake.Request request, KafkaCall<SaslHandshake.Response> call) {
+        KafkaLogin login = call.owner.login;
+        if (!login.mayBegin()) {
+            call.respond(new SaslHandshake.Response(illegalState(call), List.of()));
+            return;
+        }
+        List<String> offered = mechanisms.keySet().stream()
+                .filter(name -> !name.equals(PLAIN) || login.isSecureChannel())
+                .toList();
+        KafkaError error = KafkaError.NONE;
+        if (offered.contains(request.mechanism())) {
+            login.expectToken(
+                    Objects.requireNonNull(mechanisms.get(request.mechanism())), /* rawTokens= */ call.version() == 0);
+        } else {
+            error = call.rejected(
+                    KafkaError.UNSUPPORTED_SASL_MECHANISM,
+                    "use SCRAM-SHA-256, SCRAM-SHA-512, or PLAIN with TLS, instead of " + request.mechanism());
+            call.owner.stopRequests();
+        }
+        call.respond(new SaslHandshake.Response(error, offered));
+    }
+
+    void authenticate(SaslAuthenticate.Request request, KafkaCall<SaslAuthenticate.Response> call) {
+        KafkaLogin login = call.owner.login;
+        if (login.isPending() && login.mayBegin()) {
+            call.closeConnection("a login must begin with SaslHandshake");
+            return;
+        }
+        if (!(login.state() instanceof KafkaLogin.Exchanging exchange)) {
+            call.respond(
+                    new SaslAuthenticate.Response(illegalState(call), "no login is in progress", ByteString.EMPTY, 0));
+            return;
+        }
+        Attempt attempt = new Attempt(call, exchange.rawTokens(), call.owner.protocol.users.authorizer());
+        SaslStep step = exchange.next().apply(request.authBytes());
+        if (step instanceof SaslStep.Challenge challenge) {
+            login.expectToken(challenge.next(), exchange.rawTokens());
+            attempt.send(challenge.token());
+        } else if (step instanceof SaslStep.Proof proof) {
+            call.execute(() -> attempt.verify(proof));
+        } else {
+            attempt.fail("", ((SaslStep.Invalid) step).reason());
+        }
+    }
+
+    private static KafkaError illegalState(KafkaCall<?> call) {
+        if (call.owner.login.isPending()) {
+            call.owner.stopRequests();
+        }
+        return call.rejected(
+                KafkaError.ILLEGAL_SASL_STATE,
+                "a connection must log in once, with a handshake, and before other requests");
+    }
+
+    private record Attempt(KafkaCall<SaslAuthenticate.Response> call, boolean rawTokens, ClientAuthorizer authorizer) {
+        void verify(SaslStep.Proof proof) {
+            String user = KafkaRequestReporter.printable(proof.user(), USER_CHARS_MAX);
+            String host = HostPortFormat.host(call.context().address());
+            List<byte[]> matching = new ArrayList<>();
+            AuthenticationResult identity = authorizer
+                    .table()
+                    .identifyBySecret(user, secret -> proof.matches().test(secret) && matching.add(secret));
+            if (identity.isAuthenticated()) {
+                auditor().failedLogins().onSuccess(host, user);
+                call.owner.login.complete(user, matching.get(0));
+                send(proof.lastToken().apply(matching.get(0)));
+            } else if (identity.isUnknownKey()) {
+                fail(user, auditor().failedLogins().onFailure(host, user).orElse(identity.failureReason()));
+            } else {
+                fail(user, identity.failureReason());
+            }
+        }
+
+        void send(ByteString token) {
+            if (rawTokens) {
+                call.respondWithoutHeader(token);
+            } else {
+                call.respond(new SaslAuthenticate.Response(KafkaError.NONE, null, token, 0));
+            }
+        }
+
+        void fail(String user, String reason) {
+            auditor().recordFailedLogin(call.context().address(), user, reason);
+            KafkaError error = call.rejected(KafkaError.SASL_AUTHENTICATION_FAILED, reason);
+            call.executeAfter(Math.max(0, FAILURE_DELAY_NANOS - call.elapsedNanos()), () -> {
+                call.owner.stopRequests();
+                if (rawTokens) {
+                    call.endWithoutResponse();
+                } else {
+                    call.respond(new SaslAuthenticate.Response(error, reason, ByteString.EMPTY, 0));
+                }
+            });
+        }
+
+        private AccessAuditor auditor() {
+            return authorizer.missingPermissionTracker().auditor();
+        }
+    }
+}

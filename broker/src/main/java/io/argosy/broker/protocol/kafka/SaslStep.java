@@ -1,0 +1,44 @@
+package io.argosy.broker.protocol.kafka;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.protobuf.ByteString;
+import java.security.MessageDigest;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** What a SASL mechanism makes of a client's token. A mechanism knows no users, and looks up no secrets. */
+sealed interface SaslStep {
+    /** The client gets {@code token}, and {@code next} evaluates its response. */
+    record Challenge(ByteString token, Function<ByteString, SaslStep> next) implements SaslStep {}
+
+    /**
+     * The client claims to know a secret of the user.
+     *
+     * @param matches tests a secret; it can take milliseconds
+     * @param lastToken returns the server's last token, given the secret that matches
+     */
+    record Proof(String user, Predicate<byte[]> matches, Function<byte[], ByteString> lastToken) implements SaslStep {}
+
+    /** @param reason never quotes the token, which can contain a secret */
+    record Invalid(String reason) implements SaslStep {}
+
+    /** Evaluates the only token of the mechanism PLAIN (RFC 4616). */
+    static SaslStep ofPlain(ByteString token) {
+        String[] parts = token.toString(ISO_8859_1).split("\0", 3);
+        if (parts.length < 3 || parts[1].isEmpty()) {
+            return new Invalid("the PLAIN token must have a user name and a password");
+        }
+        byte[] password = parts[2].getBytes(ISO_8859_1);
+        return unlessImpersonating(
+                parts[0],
+                parts[1],
+                new Proof(parts[1], secret -> MessageDigest.isEqual(password, secret), secret -> ByteString.EMPTY));
+    }
+
+    static SaslStep unlessImpersonating(String authorizationId, String user, SaslStep step) {
+        return authorizationId.isEmpty() || authorizationId.equals(user)
+                ? step
+                : new Invalid("the authorization ID must be empty or equal the user name");
+    }
+}

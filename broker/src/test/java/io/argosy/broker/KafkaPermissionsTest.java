@@ -1,0 +1,349 @@
+package io.argosy.broker;
+
+import static io.argosy.broker.TestProtos.assertOk;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.protocol.kafka.KafkaTestClient;
+import io.argosy.broker.protocol.kafka.RandomKafkaMessages;
+import io.argosy.broker.state.records.TestRecordBatch;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.ListMissingRightsRequest;
+import io.argosy.proto.v1.User;
+import io.argosy.server.session.ClientKind;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.testing.LongRun;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.Type;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests the permissions and quotas of Kafka clients against a broker. Each user owns the namespace with its name. */
+final class KafkaPermissionsTest {
+    private static final String SECRET = "a-secret-of-all-users";
+
+    /** The APIs whose responses do not depend on any topic or consumer group. */
+    private static final Set<ApiMessageType> APIS_WITHOUT_RESOURCES = EnumSet.of(
+            ApiMessageType.API_VERSIONS,
+            ApiMessageType.SASL_HANDSHAKE,
+            ApiMessageType.SASL_AUTHENTICATE,
+            ApiMessageType.DESCRIBE_CLUSTER,
+            ApiMessageType.FIND_COORDINATOR,
+            ApiMessageType.INIT_PRODUCER_ID,
+            ApiMessageType.CONSUMER_GROUP_HEARTBEAT);
+
+    @TempDir
+    private static Path directory;
+
+    private static FileConfiguredBroker server;
+    private static ClusterSettings.Builder settings;
+    private static long settingsVersion;
+
+    @BeforeAll
+    static void start() throws Exception {
+        server = new FileConfiguredBroker(directory);
+        settings = AccessSettings.withUsers(
+                server.secret, SECRET, List.of(User.newBuilder().setName("root").setSuperuser(true)));
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    /**
+     * Sends every version of every advertised API before and after another team has begun to work. The responses must be
+     * equal. A superuser must get other responses, which shows that the requests of each API do reach those resources.
+     */
+    @Test
+    void noResponseDependsOnAnotherNamespace() {
+        try (var alice = owner("alice", user -> {});
+                var bob = owner("bob", user -> {});
+                var root = connect("root")) {
+            Uuid own = KafkaFrameFuzzer.createTopic(alice, "alice%t");
+            Uuid foreign = new Uuid(own.getMostSignificantBits(), own.getLeastSignificantBits() + 1);
+            assertSucceeds(Target.of("alice").call(alice, ApiMessageType.OFFSET_COMMIT, 8));
+            List<Target> targets = List.of(
+                    Target.of("bob"),
+                    new Target("bob%t", foreign, "bob%g", false),
+                    new Target("bob%t", Uuid.ZERO_UUID, "bob%g", true),
+                    new Target("%DLQ%bob%g", Uuid.ZERO_UUID, "bob%g", false),
+                    new Target("bob%t", Uuid.ZERO_UUID, "alice%g", false),
+                    new Target("bob%t", Uuid.ZERO_UUID, "alice%g", true));
+            Map<ApiMessageType, List<String>> before = callAll(alice, targets, LongRun.ENABLED);
+
+            assertThat(KafkaFrameFuzzer.createTopic(bob, "bob%t")).isEqualTo(foreign);
+            KafkaFrameFuzzer.createTopic(bob, "bob%unnamed");
+            Target bobs = Target.of("bob");
+            assertSucceeds(bobs.call(bob, ApiMessageType.PRODUCE, 11));
+            assertSucceeds(bobs.call(bob, ApiMessageType.OFFSET_COMMIT, 8));
+            assertSucceeds(bobs.call(bob, ApiMessageType.JOIN_GROUP, 3));
+            assertSucceeds(targets.get(4).call(root, ApiMessageType.OFFSET_COMMIT, 8));
+
+            callAll(alice, targets, LongRun.ENABLED)
+                    .forEach((api, after) -> assertThat(after).as(api.name).isEqualTo(before.get(api)));
+            assertThat(bobs.call(bob, ApiMessageType.FETCH, 12)).contains("highWatermark=1,");
+            assertThat(bobs.call(bob, ApiMessageType.OFFSET_FETCH, 7)).contains("committedOffset=0,");
+
+            Map<ApiMessageType, List<String>> uninformative = callAll(root, targets.subList(0, 3), false);
+            uninformative
+                    .entrySet()
+                    .removeIf(api ->
+                            !Objects.requireNonNull(before.get(api.getKey())).containsAll(api.getValue()));
+            assertThat(uninformative.keySet()).containsExactlyInAnyOrderElementsOf(APIS_WITHOUT_RESOURCES);
+        }
+    }
+
+    private static Map<ApiMessageType, List<String>> callAll(
+            KafkaTestClient client, List<Target> targets, boolean allVersions) {
+        Map<ApiMessageType, List<String>> responses = new EnumMap<>(ApiMessageType.class);
+        for (var range : client.<ApiVersionsResponseData>call(new ApiVersionsRequestData(), 0)
+                .apiKeys()) {
+            ApiMessageType api = ApiMessageType.fromApiKey(range.apiKey());
+            int first = allVersions ? Math.max(range.minVersion(), api.lowestSupportedVersion()) : range.maxVersion();
+            responses.put(
+                    api,
+                    targets.stream()
+                            // The own consumer group is used only in the requests that also name topics.
+                            .filter(target -> target.group.equals("bob%g") || api.name.startsWith("Offset"))
+                            .flatMap(target -> IntStream.rangeClosed(first, range.maxVersion())
+                                    .mapToObj(version -> target.call(client, api, version)))
+                            .map(response -> response.replaceAll("producerId=\\d+", ""))
+                            .toList());
+        }
+        return responses;
+    }
+
+    @Test
+    void revokedPermissionEndsAWaitingFetchAndIsListedAsMissing() {
+        try (var client = owner("revoked", user -> {})) {
+            KafkaFrameFuzzer.createTopic(client, "revoked%t");
+            Target target = Target.of("revoked");
+            assertSucceeds(target.call(client, ApiMessageType.PRODUCE, 11));
+            client.send(((FetchRequestData) target.request(ApiMessageType.FETCH, 12)).setMaxWaitMs(60_000), 12);
+            settings.clearGrants();
+            applySettings();
+            var partition = client.<FetchResponseData>receive()
+                    .responses()
+                    .get(0)
+                    .partitions()
+                    .get(0);
+            assertThat(partition.errorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+            assertThat(partition.records().sizeInBytes()).isZero();
+            Target.of("wanted").call(client, ApiMessageType.METADATA, 12);
+            assertThat(server.adminChannel()
+                            .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                            .getRightsList())
+                    .extracting(missing -> missing.getUser() + " " + missing.getResource())
+                    .contains("revoked topic:revoked%t", "revoked topic:wanted%t");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "GRANTED_ACTION_PUBLISH, Metadata Produce",
+        "GRANTED_ACTION_SUBSCRIBE, Metadata Fetch ListOffsets OffsetFetch OffsetCommit Heartbeat",
+        "GRANTED_ACTION_DESCRIBE, Metadata ListOffsets OffsetFetch",
+        "GRANTED_ACTION_MANAGE, Metadata ListOffsets OffsetFetch"
+    })
+    void eachPermissionAllowsOnlyItsRequests(GrantedAction action, String allowed) {
+        String name = "only" + action.getNumber();
+        try (var client = owner(name, user -> {})) {
+            KafkaFrameFuzzer.createTopic(client, name + "%t");
+            settings.clearGrants();
+            grant(name, action);
+            applySettings();
+            assertThat(Stream.of(
+                                    ApiMessageType.METADATA,
+                                    ApiMessageType.PRODUCE,
+                                    ApiMessageType.FETCH,
+                                    ApiMessageType.LIST_OFFSETS,
+                                    ApiMessageType.OFFSET_FETCH,
+                                    ApiMessageType.OFFSET_COMMIT,
+                                    ApiMessageType.HEARTBEAT)
+                            .filter(api -> !Target.of(name).call(client, api, 4).matches(".*errorCode=(29|30).*"))
+                            .map(api -> api.name))
+                    .containsExactly(allowed.split(" ", -1));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BYTES_IN", "MESSAGES_IN", "BYTES_OUT", "MESSAGES_OUT"})
+    void exhaustedQuotaSetsTheThrottleTimeAndShortensFetches(Quota quota) {
+        String name = quota.label();
+        try (var client = owner(name, user -> quota.setLimit(user, 1));
+                var root = connect("root")) {
+            KafkaFrameFuzzer.createTopic(client, name + "%t");
+            var produce = (ProduceRequestData) Target.of(name).request(ApiMessageType.PRODUCE, 11);
+            ByteBuffer batch = TestRecordBatch.of("a", "b", "c").bytes();
+            produce.topicData()
+                    .iterator()
+                    .next()
+                    .partitionData()
+                    .get(0)
+                    .setRecords(MemoryRecords.readableRecords(batch));
+            root.call(produce, 11);
+            ProduceResponseData produced = client.call(produce, 11);
+            FetchResponseData fetched = client.call(Target.of(name).request(ApiMessageType.FETCH, 12), 12);
+            boolean inbound = name.endsWith("-in");
+            assertThat(List.of(produced.throttleTimeMs() > 0, fetched.throttleTimeMs() > 0))
+                    .containsExactly(inbound, !inbound);
+            assertThat(fetched.responses().get(0).partitions().get(0).records().sizeInBytes())
+                    .isEqualTo((inbound ? 2 : 1) * batch.remaining());
+        }
+    }
+
+    @Test
+    void producerIsListedWithItsUserAndTopicsUntilItCloses() {
+        try (var client = owner("listed", user -> {}).clientId("app\u00a7root")) {
+            KafkaFrameFuzzer.createTopic(client, "listed%t");
+            Target.of("denied").call(client, ApiMessageType.PRODUCE, 11);
+            Target.of("listed").call(client, ApiMessageType.PRODUCE, 11);
+            assertThat(listedClient().getClientId()).startsWith("app_root@");
+            assertThat(listedClient().getClientType()).isEqualTo(ClientKind.PRODUCER.number());
+            assertThat(listedClient().getTopicsList()).containsExactly("listed%t");
+            assertThat(listedClient().getEndValue()).isZero();
+        }
+        await().until(() -> listedClient().getEndValue() > 0);
+    }
+
+    private static ClientInfo listedClient() {
+        return await().until(
+                        () ->
+                                server
+                                        .adminChannel()
+                                        .listClients(ListClientsRequest.getDefaultInstance())
+                                        .getClientsList()
+                                        .stream()
+                                        .filter(client -> client.getUser().equals("listed"))
+                                        .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    /**
+     * Fills the request of any API from Kafka's schema.
+     *
+     * @param everything whether lists are null where that asks for all resources
+     */
+    private record Target(String topic, Uuid topicId, String group, boolean everything) {
+        static Target of(String namespace) {
+            return new Target(namespace + "%t", Uuid.ZERO_UUID, namespace + "%g", false);
+        }
+
+        String call(KafkaTestClient client, ApiMessageType api, int version) {
+            return client.call(request(api, version), version).toString();
+        }
+
+        ApiMessage request(ApiMessageType api, int version) {
+            return new RandomKafkaMessages(new Random(1), this::valueOf).request(api, version);
+        }
+
+        private @Nullable Object valueOf(String field, Type type) {
+            if (type.isArray()) {
+                if (type.isNullable() && (everything || !field.equals("topics"))) {
+                    return RandomKafkaMessages.Overrides.NULL;
+                }
+                return field.matches(".*_filter|configs|assignments|forgotten_topics_data") ? 0 : 1;
+            }
+            return switch (field) {
+                case "name", "topic", "topic_names", "resource_name" ->
+                    type.isNullable() && !topicId.equals(Uuid.ZERO_UUID) ? RandomKafkaMessages.Overrides.NULL : topic;
+                case "topic_id" -> topicId;
+                case "group_id", "groups", "groups_names", "key", "coordinator_keys" -> group;
+                case "records" ->
+                    MemoryRecords.readableRecords(TestRecordBatch.of("value").bytes());
+                case "member_id" -> "";
+                case "resource_type" -> (byte) 2;
+                case "endpoint_type" -> (byte) 1;
+                case "count" -> 20;
+                case "validate_only", "include_cluster_authorized_operations" -> false;
+                case "acks", "replication_factor" -> (short) -1;
+                case "current_leader_epoch",
+                        "last_fetched_epoch",
+                        "replica_id",
+                        "generation_id_or_member_epoch",
+                        "num_partitions" -> -1;
+                default -> type.isNullable() ? RandomKafkaMessages.Overrides.NULL : defaultOf(field, type);
+            };
+        }
+
+        private static @Nullable Object defaultOf(String field, Type type) {
+            return switch (type.toString()) {
+                case "BOOLEAN" -> true;
+                case "INT8" -> (byte) 0;
+                case "INT16" -> (short) 0;
+                case "INT32" -> field.matches(".*(timeout_ms|_bytes)") ? 300_000 : 0;
+                case "INT64" -> 0L;
+                case "STRING", "COMPACT_STRING" -> "text";
+                default -> null;
+            };
+        }
+    }
+
+    private static void assertSucceeds(String response) {
+        assertThat(response).contains("errorCode=0").doesNotContainPattern("errorCode=[^0]");
+    }
+
+    /** Creates a user with all permissions in its namespace, and logs in. */
+    private static KafkaTestClient owner(String name, Consumer<User.Builder> quotas) {
+        quotas.accept(settings.addNamespaces(name)
+                .addUsersBuilder()
+                .setName(name)
+                .addSecrets(settings.getUsers(0).getSecrets(0)));
+        grant(name, GrantedAction.GRANTED_ACTION_PUBLISH);
+        grant(name, GrantedAction.GRANTED_ACTION_SUBSCRIBE);
+        grant(name, GrantedAction.GRANTED_ACTION_MANAGE);
+        applySettings();
+        return connect(name);
+    }
+
+    private static void grant(String user, GrantedAction action) {
+        settings.addGrantsBuilder().setUser(user).setAction(action).setResource("topic:" + user + "%*");
+        if (action != GrantedAction.GRANTED_ACTION_PUBLISH) {
+            settings.addGrantsBuilder().setUser(user).setAction(action).setResource("group:" + user + "%*");
+        }
+    }
+
+    private static void applySettings() {
+        assertOk(server.adminChannel()
+                .replaceSettings(AccessSettings.replaceRequest(settings.build(), ++settingsVersion))
+                .getStatus());
+    }
+
+    private static KafkaTestClient connect(String user) {
+        return new KafkaTestClient(server.broker.clientAddress().port()).logIn(user, SECRET);
+    }
+}
