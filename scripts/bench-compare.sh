@@ -21,7 +21,9 @@ The published parts take about two hours on two cores, and need 12 GiB of memory
                          latency           2,000 sends per second, reading a backlog, and both together, against Kafka
                          consume           send, consume and acknowledge, against Kafka's share consumer and RabbitMQ
                          end-to-end        latency from send to listener, against the same two
+                         kafka-tools       Kafka's ProducerPerformance and ConsumerPerformance, against Kafka
                          fsync             batched sends against Kafka with fsync and TLS
+                         kafka-tools-fsync ProducerPerformance against Kafka with fsync and TLS
                          remoting          single sends of the RocketMQ remoting client, against RocketMQ
                          consume-remoting  send, consume and acknowledge with that client, against RocketMQ
                          consume-grpc      the same with the RocketMQ gRPC client
@@ -30,8 +32,8 @@ The published parts take about two hours on two cores, and need 12 GiB of memory
                          fifo-pause        the same for FIFO messages on Argosy, with all three clients at once
                          delay             throughput-1k, consume and end-to-end with 1 ms between replicas; needs nft
   --systems S,...      measure only argosy and these of kafka, rocketmq and rabbitmq (default: all)
-  --baseline CHECKOUT  also measure another built Argosy checkout, except in fsync, remoting and the last three parts;
-                       these results are not published
+  --baseline CHECKOUT  also measure another built Argosy checkout, except in the parts from kafka-tools to remoting and the
+                       last three; these results are not published
   --warm-up-percent N  shorten only the warm-ups to N percent, which favors the systems that warm up fastest
   --rounds N           rounds per workload (default 5)
   --time-percent N     shorten all runs to N percent to try the command out; implies --no-publish
@@ -73,7 +75,7 @@ list_rows() {
   read_table configurations | awk -F '|' '$4 { printf "  %-25s THROUGHPUT: %s%s\n", $1, $4, $5 ? "; LATENCY: " $5 : "" }'
 }
 
-parts=throughput,latency,consume,end-to-end,fsync,remoting,consume-remoting,consume-grpc,queues,leader-kill,delay
+parts=throughput,latency,consume,end-to-end,kafka-tools,fsync,kafka-tools-fsync,remoting,consume-remoting,consume-grpc,queues,leader-kill,delay
 dir=$PWD/data/bench selected=kafka,rocketmq,rabbitmq rounds=5 baseline='' publish=yes options=()
 rows='' against='' only='' report=no durations=()
 while [ $# -gt 0 ]; do
@@ -118,6 +120,7 @@ set -f
 for part in ${parts//,/ }; do
   case $part in
     throughput | throughput-1k | latency | fsync) add_part kafka ;;
+    kafka-tools | kafka-tools-fsync) add_part kafka; configurations+=' argosy-kafka' ;;
     consume | end-to-end | delay) add_part kafka rabbitmq ;;
     remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;
     consume-grpc) add_part rocketmq; configurations+=' argosy-official' ;;

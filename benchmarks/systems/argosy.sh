@@ -14,6 +14,7 @@ case ${1:-} in
   prepare)
     case ${2:-} in *argosy-official*) fetch_peer official ;; esac
     case ${2:-} in *argosy-classic*) fetch_peer rocketmq ;; esac
+    case ${2:-} in *argosy-kafka*) fetch_peer kafka ;; esac
     ;;
   start)
     "$0" wipe
@@ -39,13 +40,19 @@ case ${1:-} in
     lib=$checkout/tools/cli/target/argosy-cli/lib
     [ -d "$lib" ] || lib=$checkout/cli/target/argosy-cli/lib
     # The shaded jar takes precedence over the unshaded client in lib, whose other libraries only create topics.
-    client=''
+    client='' endpoints=$ARGOSY_ENDPOINTS
     [ "${BENCH_CLIENT:-}" = plain ] || client=$(printf '%s:' "$checkout"/client/shaded/target/argosy-client-*.jar)
     path=$(bench_path):$client$lib/* driver_options=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
     case " $* " in
       *" --driver official "*)
         path="$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*"
         driver_options=(-O "clientPorts=$((base + 10)),$((base + 20)),$((base + 30))")
+        ;;
+      *" --driver kafka "*)
+        path="$(bench_path):$BENCH_WORK/kafka/classes:$BENCH_WORK/kafka/lib/*"
+        endpoints=127.0.0.1:$((base + 10)),127.0.0.1:$((base + 20)),127.0.0.1:$((base + 30))
+        driver_options=(-O topics=control)
+        client_flags="$client_flags -Dorg.slf4j.simpleLogger.defaultLogLevel=error"
         ;;
       *" --driver rocketmq "*)
         path="$(bench_path):$BENCH_WORK/rocketmq/classes:$BENCH_WORK/rocketmq/lib/*"
@@ -55,7 +62,7 @@ case ${1:-} in
     esac
     # shellcheck disable=SC2086
     exec "$java" $client_flags -Drocketmq.log.level=WARN -Duser.home="$work" -cp "$path" io.argosy.benchmarks.BenchMain \
-      "$@" --endpoints "$ARGOSY_ENDPOINTS" --pids "$work" --control "$self" "${driver_options[@]}"
+      "$@" --endpoints "$endpoints" --pids "$work" --control "$self" "${driver_options[@]}"
     ;;
   *) sed -n '2,3p' "$0" >&2; exit 2 ;;
 esac

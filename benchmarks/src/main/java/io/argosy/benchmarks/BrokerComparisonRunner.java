@@ -42,7 +42,9 @@ final class BrokerComparisonRunner {
         LATENCY,
         CONSUME,
         END_TO_END,
+        KAFKA_TOOLS,
         FSYNC,
+        KAFKA_TOOLS_FSYNC,
         REMOTING,
         CONSUME_REMOTING,
         CONSUME_GRPC,
@@ -97,6 +99,8 @@ final class BrokerComparisonRunner {
 
     private static final int FAILURES_MAX = 2;
     private static final long BACKLOG_MESSAGES = 1_000_000;
+    private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
+    private static final int TOOL_WARM_UP_READS = 8;
 
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.ofSeconds(20, 30);
@@ -142,10 +146,15 @@ final class BrokerComparisonRunner {
                             candidates(ComparisonClients::consumed, KAFKA, ARGOSY, RABBITMQ, SYSTEM_ARGOSY_BASELINE));
                 case END_TO_END ->
                     measureEndToEnd(ComparisonWorkload.END_TO_END, ARGOSY, RABBITMQ, KAFKA, SYSTEM_ARGOSY_BASELINE);
-                case FSYNC ->
-                    measureOnNewTopic(
-                            ComparisonWorkload.THROUGHPUT_FSYNC,
-                            candidates(name -> ComparisonClients.batched(name, "fsync", 3), ARGOSY, KAFKA_FSYNC));
+                case KAFKA_TOOLS -> {
+                    measureProducerTool(
+                            ComparisonWorkload.PRODUCER_TOOL,
+                            candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));
+                    measureConsumerTool();
+                }
+                case FSYNC -> measureOnNewTopic(ComparisonWorkload.THROUGHPUT_FSYNC, fsyncCandidates());
+                case KAFKA_TOOLS_FSYNC ->
+                    measureProducerTool(ComparisonWorkload.PRODUCER_TOOL_FSYNC, fsyncCandidates());
                 case REMOTING -> measureSingleSends();
                 case CONSUME_REMOTING ->
                     measureOnNewTopic(
@@ -240,6 +249,39 @@ final class BrokerComparisonRunner {
             candidate.system.run(LoadWorkerRequest.deleteTopic(candidate.workload));
             candidate.system.awaitIdle();
         }
+    }
+
+    private List<Candidate> fsyncCandidates() {
+        return candidates(name -> ComparisonClients.batched(name, "fsync", 3), ARGOSY, KAFKA_FSYNC);
+    }
+
+    /** @param servers their workloads only warm up the servers, unless an earlier part has already run them */
+    private void measureProducerTool(ComparisonWorkload row, List<Candidate> servers)
+            throws IOException, InterruptedException {
+        Workload workload = ComparisonClients.kafkaTools(row.referenceSystem() + "-tool");
+        runInterleaved(row, servers, (server, round) -> {
+            warmUp(row, server);
+            server.system.run(LoadWorkerRequest.deleteTopic(server.workload));
+            Candidate tool = server.with(workload, WarmUpPolicy.ofSeconds(40, 60));
+            warmUpAndMeasureProducing(row, tool, round, 8);
+            deleteTopicAfterLastRound(tool, round);
+        });
+    }
+
+    private void measureConsumerTool() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.CONSUMER_TOOL;
+        Workload backlog = ComparisonClients.kafkaTools("tool-backlog");
+        runInterleaved(row, candidates(name -> backlog, ARGOSY, KAFKA), (candidate, round) -> {
+            if (round == 0) {
+                candidate.system.run(
+                        LoadWorkerRequest.fillBacklog(backlog, (long) (TOOL_BACKLOG_MESSAGES * settings.scaleFactor)));
+            }
+            double reads = round > 0 ? 1 : TOOL_WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor;
+            for (int i = 0; i < reads; i++) {
+                measure(row, candidate, round, LoadWorkerRequest.drainBacklog(backlog));
+            }
+            deleteTopicAfterLastRound(candidate, round);
+        });
     }
 
     private void measureEndToEnd(ComparisonWorkload row, String... names) throws IOException, InterruptedException {

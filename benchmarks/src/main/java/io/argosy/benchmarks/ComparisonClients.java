@@ -47,6 +47,11 @@ final class ComparisonClients {
         };
     }
 
+    /** Runs Kafka's performance tools, with the same settings for every system. */
+    static Workload kafkaTools(String topic) {
+        return Workload.of(KAFKA, Map.of("tools", "true", "lingerMillis", "20", "batchBytes", "262144"), topic, 64);
+    }
+
     /** Sends, consumes and acknowledges at maximum speed, with a system's own client or {@link #GRPC}. */
     static Workload consumed(String client) {
         return switch (client) {

@@ -16,8 +16,8 @@ final class ComparisonTables {
 
     private record Figure(ComparisonWorkload row, String metric) {}
 
-    private static final int README_ROWS_MAX = 10;
-    /** The README shows the first ten of these that were measured, whichever system is ahead. */
+    private static final int README_ROWS_MAX = 12;
+    /** The README shows the first twelve of these that were measured, whichever system is ahead. */
     private static final List<Figure> README_FIGURES = List.of(
             new Figure(ComparisonWorkload.CONSUME, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.END_TO_END, ComparisonMetricNames.P50),
@@ -27,6 +27,8 @@ final class ComparisonTables {
             new Figure(ComparisonWorkload.MANY_QUEUES, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.DRAIN, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.DRAIN_RATE),
+            new Figure(ComparisonWorkload.PRODUCER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.CONSUMER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.CONSUME_GRPC, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.FAILOVER, ComparisonMetricNames.DELIVERY_PAUSE),
             new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.P99),
@@ -266,6 +268,17 @@ final class ComparisonTables {
             case END_TO_END ->
                 language.selectTranslation("From send to listener, 200 messages per second", "从发送到监听器，每秒 200 条");
             case THROUGHPUT_FSYNC -> language.selectTranslation("Batched sends, 1 KiB, 3 queues", "批量发送，1 KiB，3 个队列");
+            case PRODUCER_TOOL ->
+                language.selectTranslation(
+                        "Kafka's ProducerPerformance, 1 KiB, 64 partitions",
+                        "Kafka 的 ProducerPerformance，1 KiB，64 个分区");
+            case PRODUCER_TOOL_FSYNC ->
+                title(ComparisonWorkload.PRODUCER_TOOL)
+                        + language.selectTranslation(", both with fsync", "，双方都启用 fsync");
+            case CONSUMER_TOOL ->
+                language.selectTranslation(
+                        "Kafka's ConsumerPerformance, 1 KiB, 64 partitions",
+                        "Kafka 的 ConsumerPerformance，1 KiB，64 个分区");
             case FAILOVER -> language.selectTranslation("Failover after the leader is killed", "Leader 被终止后的故障转移");
             case FIFO_FAILOVER -> language.selectTranslation("Failover of FIFO messages", "顺序消息的故障转移");
             case DELAYED_THROUGHPUT -> delayedTitle(ComparisonWorkload.THROUGHPUT_1K);

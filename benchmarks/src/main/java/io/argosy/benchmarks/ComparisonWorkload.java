@@ -31,6 +31,9 @@ enum ComparisonWorkload {
     LATENCY(ComparisonResultLine.KAFKA),
     DRAIN(ComparisonResultLine.KAFKA),
     LATENCY_DURING_DRAIN(ComparisonResultLine.KAFKA),
+    PRODUCER_TOOL(ComparisonResultLine.KAFKA),
+    PRODUCER_TOOL_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
+    CONSUMER_TOOL(ComparisonResultLine.KAFKA),
     FAILOVER(ComparisonResultLine.KAFKA),
     FIFO_FAILOVER(ComparisonResultLine.ARGOSY_GRPC_CLIENT),
     DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
@@ -62,7 +65,10 @@ enum ComparisonWorkload {
                     CONSUME,
                     CONSUME_GRPC,
                     CONSUME_REMOTING,
-                    DELAYED_CONSUME -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
+                    DELAYED_CONSUME,
+                    PRODUCER_TOOL,
+                    PRODUCER_TOOL_FSYNC,
+                    CONSUMER_TOOL -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
             case LATENCY -> List.of(P99);
             case LATENCY_DURING_DRAIN -> List.of(P99, DRAIN_RATE);
             case DRAIN -> List.of(MESSAGES_PER_SECOND);
@@ -87,7 +93,8 @@ enum ComparisonWorkload {
                         EXTERNAL_CPU);
             case LATENCY ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, FAILURES, IO_WAIT, EXTERNAL_CPU);
-            case DRAIN -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
+            case DRAIN, PRODUCER_TOOL, PRODUCER_TOOL_FSYNC, CONSUMER_TOOL ->
+                List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
             case LATENCY_DURING_DRAIN ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);
             case CONSUME, CONSUME_GRPC, CONSUME_REMOTING, DELAYED_CONSUME ->

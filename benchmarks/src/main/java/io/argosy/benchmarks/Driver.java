@@ -1,6 +1,7 @@
 package io.argosy.benchmarks;
 
 import java.io.Closeable;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
@@ -35,6 +36,20 @@ public interface Driver extends Closeable {
 
     /** Returns whether the failure is transient, so that the application can send the same message again. */
     boolean retryable(Throwable failure);
+
+    /** Returns the system's own performance tools, or empty if the driver cannot run them. */
+    default Optional<Tools> tools() {
+        return Optional.empty();
+    }
+
+    /** Performance tools that generate and measure their own load. Each returns the messages per second that it reports. */
+    interface Tools {
+        /** Sends the messages at maximum speed. The rate excludes the first {@code leadInMessages} of them. */
+        double produce(String topic, int bodyBytes, long messages, long leadInMessages) throws Exception;
+
+        /** Reads the topic from its start in a new consumer group. The rate excludes the time to join that group. */
+        double consume(String topic, long messages) throws Exception;
+    }
 
     /** Returns the servers' log write counters, or empty if the system does not expose them. */
     default Optional<LogWrites> logWriteStats() throws Exception {
@@ -92,6 +107,18 @@ public interface Driver extends Closeable {
 
         public String option(String name, String otherwise) {
             return options.getOrDefault(name, otherwise);
+        }
+
+        /**
+         * Runs a topic command through the control program if {@code -O topics=control} is set, and returns whether it did.
+         * That option is for systems whose topics the driver's client cannot manage.
+         */
+        public boolean isDoneByControl(String... arguments) throws IOException, InterruptedException {
+            if (!option("topics", "").equals("control")) {
+                return false;
+            }
+            new NodeControlScript(control.orElseThrow()).run(arguments);
+            return true;
         }
 
         public int option(String name, int otherwise) {

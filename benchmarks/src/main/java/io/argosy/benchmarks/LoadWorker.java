@@ -58,6 +58,9 @@ final class LoadWorker {
     private Optional<RunningLoad> runningLoad = Optional.empty();
     private Optional<String> killedNode = Optional.empty();
 
+    /** A tool takes a number of messages instead of a duration, so the rate of its last run sizes the next one. */
+    private double toolMessagesPerSecond = 10_000;
+
     LoadWorker(DriverFactory factory, ResourceUsageMeter meter, Supplier<NodeControlScript> control) {
         this.factory = factory;
         this.meter = meter;
@@ -69,13 +72,15 @@ final class LoadWorker {
         return switch (request.action()) {
             case CONNECT -> connect(workload);
             case PRODUCE ->
-                produce(workload, request, deadlineNanos -> {
-                    DeadlineSleeper.sleepUntil(deadlineNanos);
-                    return 0;
-                });
+                workload.usesTools()
+                        ? produceWithTool(workload, request)
+                        : produce(workload, request, deadlineNanos -> {
+                            DeadlineSleeper.sleepUntil(deadlineNanos);
+                            return 0;
+                        });
             case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
             case FILL -> fillBacklog(workload, request.messages());
-            case DRAIN -> drainBacklog();
+            case DRAIN -> workload.usesTools() ? drainWithTool() : drainBacklog();
             case DELETE_TOPIC -> deleteTopic(workload);
             case START_LOAD -> startLoad(workload);
             case KILL_LEADER -> killLeader(workload);
@@ -134,6 +139,22 @@ final class LoadWorker {
             load.stop();
             counters.firstFailure().ifPresent(failure -> System.err.println("first failed send: " + failure));
         }
+    }
+
+    private Map<String, Double> produceWithTool(Workload workload, LoadWorkerRequest request) throws Exception {
+        long leadIn = (long) (toolMessagesPerSecond * request.leadInSeconds());
+        long messages = leadIn + (long) Math.ceil(toolMessagesPerSecond * request.seconds());
+        Driver.Tools tools = driver(workload).tools().orElseThrow();
+        MeasurementWindow window = new MeasurementWindow();
+        toolMessagesPerSecond = tools.produce(workload.topic(), workload.bodyBytes(), messages, leadIn);
+        return window.endWithRate(messages, toolMessagesPerSecond);
+    }
+
+    private Map<String, Double> drainWithTool() throws Exception {
+        Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
+        MeasurementWindow window = new MeasurementWindow();
+        double rate = stored.driver.tools().orElseThrow().consume(stored.topic, stored.messages);
+        return window.endWithRate(stored.messages, rate);
     }
 
     private Map<String, Double> startLoad(Workload workload) throws Exception {
@@ -287,6 +308,13 @@ final class LoadWorker {
         private final double ioWaitBefore = proc.ioWaitSeconds();
         private final ResourceUsageMeter.OpenInterval interval = meter.startInterval();
         private double seconds;
+
+        Map<String, Double> endWithRate(long messages, double messagesPerSecond) {
+            Map<String, Double> figures = end(messages);
+            figures.put(ComparisonMetricNames.MESSAGES, (double) messages);
+            figures.put(ComparisonMetricNames.MESSAGES_PER_SECOND, messagesPerSecond);
+            return figures;
+        }
 
         Map<String, Double> end(long messages) {
             if (messages == 0) {

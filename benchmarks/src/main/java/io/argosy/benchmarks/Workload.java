@@ -59,6 +59,11 @@ record Workload(
         return options.containsKey("consumer");
     }
 
+    /** Returns whether {@link Driver.Tools} replace the load generator in measurements. */
+    boolean usesTools() {
+        return options.containsKey("tools");
+    }
+
     LoadGenerator.LoadProfile profile() {
         SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
         return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, hasConsumer(), 0);

@@ -63,12 +63,27 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void readmeShowsTenRowsOfAFullRun() throws Exception {
+    void readmeShowsTwelveRowsOfAFullRun() throws Exception {
         ComparisonTables tables = new ComparisonTables(run(Part.values()), DocumentationLanguage.ENGLISH);
 
         assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
-                .hasSize(10);
+                .hasSize(12)
+                .filteredOn(line -> line.contains("Performance"))
+                .hasSize(2);
         assertThat(tables.allTables()).contains("| RabbitMQ | 5 |", "| Argosy, RocketMQ remoting client | 5 |");
+    }
+
+    @Test
+    void kafkaToolsReuseTheWarmServersOfEarlierParts() throws Exception {
+        ComparisonResults results = run(Part.values());
+
+        for (var row : List.of(ComparisonWorkload.PRODUCER_TOOL, ComparisonWorkload.PRODUCER_TOOL_FSYNC)) {
+            for (String system : List.of(ARGOSY, row.referenceSystem())) {
+                assertThat(results.linesMatching(Kind.WARM_UP, row, system))
+                        .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
+                        .containsExactly(40.0);
+            }
+        }
     }
 
     @Test

@@ -81,6 +81,9 @@ public final class KafkaDriver implements Driver {
 
     @Override
     public void createTopic(String topic, int queues) throws Exception {
+        if (setup.isDoneByControl("create-topic", topic, Integer.toString(queues))) {
+            return;
+        }
         long perQueue = KEPT_BYTES / queues;
         long segmentBytes = Math.max(SEGMENT_BYTES_MIN, Math.min(SEGMENT_BYTES_MAX, perQueue));
         Map<String, String> settings = Map.of(
@@ -114,7 +117,14 @@ public final class KafkaDriver implements Driver {
 
     @Override
     public void deleteTopic(String topic) throws Exception {
-        admin.deleteTopics(List.of(topic)).all().get();
+        if (!setup.isDoneByControl("delete-topic", topic)) {
+            admin.deleteTopics(List.of(topic)).all().get();
+        }
+    }
+
+    @Override
+    public Optional<Tools> tools() {
+        return Optional.of(new KafkaTools(setup));
     }
 
     @Override

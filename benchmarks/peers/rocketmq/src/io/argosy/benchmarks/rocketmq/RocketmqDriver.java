@@ -91,22 +91,6 @@ public final class RocketmqDriver implements Driver {
         }
     }
 
-    /**
-     * Runs the topic command through the control program if {@code -O topics=control} is set, and returns whether it
-     * did. That option is for systems that reject topic changes from unauthenticated tools.
-     */
-    private boolean isDoneByControl(String... arguments) throws Exception {
-        if (!setup.option("topics", "").equals("control")) {
-            return false;
-        }
-        List<String> command = new ArrayList<>(List.of(setup.control().orElseThrow().toString()));
-        command.addAll(List.of(arguments));
-        if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
-            throw new IllegalStateException(String.join(" ", command) + " failed");
-        }
-        return true;
-    }
-
     private void createByTool(String topic, int queues) throws Exception {
         for (int attempt = 0; ; attempt++) {
             try {
@@ -123,7 +107,7 @@ public final class RocketmqDriver implements Driver {
 
     @Override
     public void createTopic(String topic, int queues) throws Exception {
-        if (!isDoneByControl("create-topic", topic, Integer.toString(queues))) {
+        if (!setup.isDoneByControl("create-topic", topic, Integer.toString(queues))) {
             createByTool(topic, queues);
         }
         for (int attempt = 0; attempt < 200; attempt++) {
@@ -142,7 +126,7 @@ public final class RocketmqDriver implements Driver {
 
     @Override
     public void deleteTopic(String topic) throws Exception {
-        if (isDoneByControl("delete-topic", topic)) {
+        if (setup.isDoneByControl("delete-topic", topic)) {
             return;
         }
         ClusterInfo cluster = admin.examineBrokerClusterInfo();

@@ -1,0 +1,91 @@
+package io.argosy.benchmarks.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.benchmarks.Driver;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import org.apache.kafka.tools.ConsumerPerformance;
+import org.apache.kafka.tools.ProducerPerformance;
+
+/** Runs Kafka's performance tools in this JVM, so that they stay JIT-compiled between runs. Not thread-safe. */
+record KafkaTools(Driver.Setup setup) implements Driver.Tools {
+    private static final int PAYLOADS = 1024;
+
+    private interface Tool {
+        void main(String[] arguments) throws Exception;
+    }
+
+    @Override
+    public double produce(String topic, int bodyBytes, long messages, long leadInMessages) throws Exception {
+        // With --record-size, the tool would spend most of its time on generating random bytes.
+        Path payloads = Files.write(Files.createTempFile("payloads", ".txt"), randomLines(bodyBytes));
+        try {
+            List<String> lines = run(
+                    ProducerPerformance::main,
+                    "--bootstrap-server=" + setup.endpoints(),
+                    "--topic=" + topic,
+                    "--num-records=" + messages,
+                    "--warmup-records=" + leadInMessages,
+                    "--payload-file=" + payloads,
+                    "--throughput=-1",
+                    "--command-property",
+                    "acks=all",
+                    "linger.ms=" + setup.option("lingerMillis", 5),
+                    "batch.size=" + setup.option("batchBytes", 16_384),
+                    "compression.type=" + setup.option("compression", "none"));
+            if (lines.stream().noneMatch(line -> line.startsWith(messages + " records sent"))) {
+                throw new IllegalStateException("not all of " + messages + " records were acknowledged: " + lines);
+            }
+            return Double.parseDouble(lines.get(lines.size() - 1).replaceFirst(".* (\\S+) records/sec.*", "$1"));
+        } finally {
+            Files.delete(payloads);
+        }
+    }
+
+    private static byte[] randomLines(int lineBytes) {
+        SplittableRandom random = new SplittableRandom(0);
+        byte[] text = new byte[PAYLOADS * (lineBytes + 1)];
+        for (int i = 0; i < text.length; i++) {
+            text[i] = (byte) (i % (lineBytes + 1) == lineBytes ? '\n' : random.nextInt('A', 'Z' + 1));
+        }
+        return text;
+    }
+
+    @Override
+    public double consume(String topic, long messages) throws Exception {
+        List<String> lines = run(
+                ConsumerPerformance::main,
+                "--bootstrap-server=" + setup.endpoints(),
+                "--topic=" + topic,
+                "--num-records=" + messages,
+                "--group=bench-" + UUID.randomUUID());
+        List<String> columns = List.of(lines.get(0).split(", "));
+        String[] values = lines.get(lines.size() - 1).split(", ");
+        if (Long.parseLong(values[columns.indexOf("data.consumed.in.nMsg")]) < messages) {
+            throw new IllegalStateException("not all of " + messages + " records were read: " + lines);
+        }
+        return Double.parseDouble(values[columns.indexOf("fetch.nMsg.sec")]);
+    }
+
+    /** Returns the tool's output, and copies it to the log. */
+    private static List<String> run(Tool tool, String... arguments) throws Exception {
+        Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
+        PrintStream original = System.out;
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        System.setOut(new PrintStream(output, true, UTF_8));
+        try {
+            tool.main(arguments);
+        } finally {
+            System.setOut(original);
+            output.writeTo(System.err);
+        }
+        return output.toString(UTF_8).lines().toList();
+    }
+}
