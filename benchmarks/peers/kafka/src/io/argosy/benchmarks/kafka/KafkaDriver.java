@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +19,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -101,6 +103,7 @@ public final class KafkaDriver implements Driver {
                                 .allMatch(each -> each.leader() != null
                                         && !each.leader().isEmpty()
                                         && each.isr().size() == REPLICAS)) {
+                    awaitLeaders(topic, queues);
                     return;
                 }
             } catch (ExecutionException notYet) {
@@ -109,6 +112,18 @@ public final class KafkaDriver implements Driver {
             Thread.sleep(200);
         }
         throw new IllegalStateException("topic " + topic + " is not ready");
+    }
+
+    /**
+     * The metadata names a leader before that leader has created the partition. If it rejects a producer's first batch
+     * and stores the second, the producer retries the first until its delivery timeout.
+     */
+    private void awaitLeaders(String topic, int queues) throws Exception {
+        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+        for (int queue = 0; queue < queues; queue++) {
+            ends.put(new TopicPartition(topic, queue), OffsetSpec.latest());
+        }
+        admin.listOffsets(ends).all().get();
     }
 
     private TopicDescription describe(String topic) throws Exception {
