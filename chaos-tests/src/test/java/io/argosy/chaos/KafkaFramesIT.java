@@ -16,14 +16,14 @@ class KafkaFramesIT {
 
     @Test
     void responsesMatchKafkaExceptForTheListedDifferences() throws Exception {
-        Map<String, String> settings =
-                Map.of("ARGOSY_CLIENT_KAFKA", "true", "ARGOSY_TOPIC_QUEUES", String.valueOf(FrameSuite.PARTITIONS));
+        Map<String, String> settings = Map.of("ARGOSY_TOPIC_QUEUES", String.valueOf(FrameSuite.PARTITIONS));
         try (TestCluster cluster = TestCluster.start("kafka-frames", 1, settings)) {
             List<String> observed = FrameSuite.run(
                     cluster.replicaPort(1), topic -> cluster.runCli("topic", "delete", topic, "--yes"), () -> {
                         enableAccessControl(cluster);
                         return cluster.replicaPort(1);
                     });
+            Files.write(TestCluster.homePath("chaos-tests/target/kafka-frames-observed.txt"), observed);
 
             KafkaRecording.of("frames").assertArgosyMatches(Observations.parse(observed), FrameSuite::isSelected);
         }

@@ -42,9 +42,8 @@ class KafkaRecordingTest {
                     });
         }
 
-        assertThat(advertised).isNotEmpty();
         assertThat(find("/([A-Z_]+ v\\d+): ", FRAMES.kafka().lines().toString()).map(label -> label.group(1)))
-                .containsAll(advertised);
+                .containsExactlyInAnyOrderElementsOf(advertised);
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -97,6 +98,7 @@ final class ConfigScenarios {
         change(s, "repeated key", topic, replaceConfigs(topic, ONE_DAY, ONE_DAY));
         change(s, "null value", topic, replaceConfigs(topic, RETENTION));
         change(s, "omitted key", topic, replaceConfigs(topic));
+        s.ask("no resources", new AlterConfigsRequestData());
         // Kafka does not respond to a request that repeats a resource.
     }
 
