@@ -10,6 +10,7 @@ import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.protocol.admin.AdminDependencies;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.admin.AuditRecorder;
+import io.argosy.broker.protocol.admin.BrokerGroupRpcClient;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.ClientProtocol;
 import io.argosy.broker.protocol.kafka.KafkaHandlerWiring;
@@ -55,6 +56,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Assembles a broker's client and admin listeners. The request handlers are created before the Raft node starts,
@@ -128,7 +130,7 @@ final class BrokerListenerWiring {
         state.machine().onRoleChange(leaderChanges::onRoleChange);
         addressBook = new ReplicaAddressBook(
                 config, context.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
-        BrokerServices services = services();
+        BrokerServices services = services(lifecycle);
         List<ClientProtocol> protocols = new ArrayList<>();
         context.protocols.forEach(protocol -> protocols.add(protocol.start(services, lifecycle)));
         protocols.add(this::adminService);
@@ -160,7 +162,7 @@ final class BrokerListenerWiring {
                 () -> replica.timers.schedule(0, () -> clientServer.telemetry().closeOnNamespaceChange()));
     }
 
-    private BrokerServices services() {
+    private BrokerServices services(ComponentLifecycle lifecycle) {
         ReplicatedState state = replica.state;
         BrokerRoutes ownRoutes = new BrokerRoutes(
                 config.group(),
@@ -175,7 +177,7 @@ final class BrokerListenerWiring {
                 replica.context.self,
                 leader.api(),
                 leader.batchReader(),
-                clusterMetadata(ownRoutes),
+                clusterMetadata(ownRoutes, lifecycle),
                 state.topics(),
                 state.features(),
                 replica.metrics,
@@ -193,11 +195,13 @@ final class BrokerListenerWiring {
                 replica.context.clock);
     }
 
-    private ClusterMetadataService clusterMetadata(BrokerRoutes ownRoutes) {
+    private ClusterMetadataService clusterMetadata(BrokerRoutes ownRoutes, ComponentLifecycle lifecycle) {
+        Supplier<RouteSource.BrokerGroup> ownGroup =
+                () -> ownRoutes.allBrokerGroups().get(0);
+        var network = lifecycle.add("client of other broker groups", new BrokerGroupRpcClient(replica.context.prover));
         return new ClusterMetadataService(new ClusterMetadataService.Dependencies(
-                () -> ownRoutes.allBrokerGroups().get(0),
-                ownRoutes.groupUuid(),
-                topic -> !replica.otherGroupRoutes.placements(topic).isEmpty(),
+                ownGroup,
+                leader.connect(ownGroup, ownRoutes.groupUuid(), replica.otherGroupRoutes::groups, network),
                 leader.leadership(),
                 id -> id.equals(replica.context.self)
                         ? leader.metadata()

@@ -298,10 +298,10 @@ class RpcAuthorizationMatrixTest {
         new RowGroup(rows, admin, Requirement.TO_BE_SUPERUSER)
                 .addWithEmptyRequest(
                         "DescribeSettings", "ReplaceSettings", "ListMissingRights", "ChangeStage", "ChangeBackup")
-                .addWithEmptyRequest("DescribeLeft", "Diagnostics", "SealSecret", "ListChanges");
+                .addWithEmptyRequest("DescribeLeft", "ForgetBrokerGroup", "Diagnostics", "SealSecret", "ListChanges");
         new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
                 .addWithEmptyRequest("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
-                .addWithEmptyRequest("ConfirmLeader", "AutoCreateTopics")
+                .addWithEmptyRequest("ConfirmLeader", "AutoCreateTopics", "SurveyBrokerGroup", "ForwardOffsets")
                 .addWithEmptyRequest("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
                 .addWithEmptyRequest("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures");
         return rows;

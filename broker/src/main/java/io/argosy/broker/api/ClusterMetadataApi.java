@@ -5,6 +5,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Describes the cluster to clients that connect to the leader themselves, and that identify a queue only by its topic and
@@ -16,7 +18,8 @@ public interface ClusterMetadataApi {
 
     /**
      * Like {@link #describeCluster}, and also describes topics. A topic is reported as {@code TOPIC_NOT_FOUND} only if this
-     * replica has applied all topic changes that were committed before the call, and otherwise as {@code HA_NOT_AVAILABLE}.
+     * replica has applied all topic changes that were committed before the call and all other broker groups have
+     * responded, and otherwise as {@code HA_NOT_AVAILABLE}.
      *
      * @param executor runs the steps whose cost grows with the number of topics, and completes the future
      */
@@ -39,16 +42,24 @@ public interface ClusterMetadataApi {
 
     /**
      * Pins the topic to this broker group, so that a queue number keeps identifying the same queue. Call it before each
-     * write, read and offset commit. The request need not wait: the pin is proposed before this method returns, and
-     * a later call retries a pin that failed. For a pinned topic, this is one lookup.
+     * write, read and offset commit. In a cluster of one broker group, the request need not wait: the pin is proposed
+     * before this method returns, and a later call retries a pin that failed. Otherwise only {@link #prepareTopics} pins.
      *
-     * <p>It does nothing on a follower, for an unknown topic, or for a caller without a permission on the topic, because
+     * <p>It does nothing on a follower, or for a caller without a permission on the topic, because
      * the request itself reports those.
      *
-     * @return the error for the request: {@code ILLEGAL_TOPIC} if other broker groups also host the topic, or
-     *     {@code UNSUPPORTED} if the feature level is too low
+     * @return the error for the request: {@code ILLEGAL_TOPIC} if other broker groups also host the topic,
+     *     {@code UNSUPPORTED} if the feature level is too low, and otherwise a retriable error
      */
     Optional<BrokerError> ensurePinned(Caller caller, String topic);
+
+    /**
+     * In a cluster of several broker groups, finds the hosts of the topics, and pins the topics that only this broker group
+     * has. The future never fails, and is already complete if there is nothing to do.
+     */
+    default CompletableFuture<?> prepareTopics(Caller caller, Supplier<Stream<String>> topics, Executor executor) {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** A replica. Its ID is unique in the cluster and never negative. */
     record Node(int id, String host, int port) {}
@@ -56,8 +67,36 @@ public interface ClusterMetadataApi {
     /** @param epoch the Raft term */
     record Leader(Node node, int epoch) {}
 
-    /** @param liveNodes never empty; all replicas if it is unknown which of them are live */
-    record Cluster(Optional<Leader> leader, List<Node> liveNodes, List<Node> offlineNodes) {}
+    /**
+     * The replicas of one broker group.
+     *
+     * @param liveNodes all replicas if it is unknown which of them are live; none if another broker group is unresponsive
+     */
+    record Replicas(String brokerGroup, Optional<Leader> leader, List<Node> liveNodes, List<Node> offlineNodes) {}
+
+    /** @param coordinator the replica that coordinates all consumer groups */
+    record Cluster(Replicas own, List<Replicas> others, Optional<Node> coordinator) {
+
+        /** Returns the leader of this broker group. */
+        public Optional<Leader> leader() {
+            return own.leader;
+        }
+
+        /** Returns the live replicas of this broker group; never empty. */
+        public List<Node> liveNodes() {
+            return own.liveNodes;
+        }
+
+        public List<Node> offlineNodes() {
+            return own.offlineNodes;
+        }
+
+        public List<Node> liveNodesOfAllBrokerGroups() {
+            return Stream.concat(Stream.of(own), others.stream())
+                    .flatMap(group -> group.liveNodes.stream())
+                    .toList();
+        }
+    }
 
     /**
      * @param all whether to list all topics that the caller can use, instead of the named ones
@@ -66,7 +105,17 @@ public interface ClusterMetadataApi {
     record TopicQuery(boolean all, List<String> names, List<UUID> uuids, boolean autoCreate) {}
 
     /** With an error, a topic has no queues, and only the name or ID that the query gave. */
-    record Topic(Optional<String> name, Optional<UUID> uuid, int queueCount, Optional<BrokerError> error) {}
+    record Topic(
+            Optional<String> name,
+            Optional<UUID> uuid,
+            int queueCount,
+            Optional<Replicas> host,
+            Optional<BrokerError> error) {
+
+        public Optional<String> brokerGroup() {
+            return host.map(Replicas::brokerGroup);
+        }
+    }
 
     /** @param topics one for each distinct name of the query, then one for each distinct ID */
     record Description(Cluster cluster, List<Topic> topics) {}

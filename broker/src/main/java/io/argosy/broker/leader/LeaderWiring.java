@@ -7,6 +7,8 @@ import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.api.QueueAssignmentApi;
 import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupEnvironment;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
 import io.argosy.broker.leader.consume.BatchLoader;
 import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.consume.ConsumeService;
@@ -78,17 +80,20 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -160,6 +165,7 @@ public final class LeaderWiring {
     private final GroupCoordinator groupCoordinator;
     private final BatchReader batchReader;
     private final MessagingApi api;
+    private volatile Optional<BrokerGroupCluster> brokerGroups = Optional.empty();
     private volatile Optional<DelayedMessageScheduler> delayScheduler = Optional.empty();
 
     /** @param lifecycle closes the components that this constructor starts */
@@ -447,6 +453,7 @@ public final class LeaderWiring {
     public void runPeriodicTasks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         featureLevelComponents.upgrader().pollAndUpgradeIfDue(featureLevel);
         consumerGroupExpiry.check();
+        brokerGroups.ifPresent(BrokerGroupCluster::poll);
         purger.purgeExpired();
         orphanedMessageCanceler.continueScan();
         gate.recheckBlockedTopics();
@@ -465,6 +472,38 @@ public final class LeaderWiring {
 
     public MessagingApi api() {
         return api;
+    }
+
+    /** Connects this broker group to the others, for Kafka clients. Call it once, before the Raft node starts. */
+    public BrokerGroupCluster connect(
+            Supplier<BrokerGroup> ownGroup,
+            Supplier<Optional<UUID>> ownUuid,
+            Supplier<List<BrokerGroup>> routes,
+            BrokerGroupNetwork network) {
+        var cluster = new BrokerGroupCluster(new BrokerGroupCluster.Dependencies(
+                ownGroup,
+                ownUuid,
+                routes,
+                network,
+                state(),
+                proposer,
+                leadership,
+                metadata(),
+                dependencies.executors.workers(),
+                dependencies.timers,
+                dependencies.clock));
+        groupCoordinator.connect(cluster);
+        brokerGroups = Optional.of(cluster);
+        return cluster;
+    }
+
+    /** Returns the result of {@link #connect}. */
+    public Optional<BrokerGroupCluster> brokerGroups() {
+        return brokerGroups;
+    }
+
+    public GroupCoordinator groupCoordinator() {
+        return groupCoordinator;
     }
 
     public MetadataLeader metadata() {

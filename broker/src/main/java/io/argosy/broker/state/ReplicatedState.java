@@ -2,6 +2,7 @@ package io.argosy.broker.state;
 
 import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.backup.BackupTable;
+import io.argosy.broker.state.directory.DirectoryTable;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -36,6 +37,7 @@ public record ReplicatedState(
         ConditionalEnqueueApplier enqueueApplier,
         PendingMessageTable pending,
         ClusterSettingsApplier settings,
+        DirectoryTable directory,
         AuditLog auditLog,
         ConsumerMetadataTable consumers,
         BackupTable backup,
@@ -69,6 +71,8 @@ public record ReplicatedState(
         var enqueueApplier =
                 new ConditionalEnqueueApplier(topics, queues, progress, pendingTable, publishApplier, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
+        DirectoryTable directory = new DirectoryTable(store);
+        progress.setCoordinatorEpoch(directory::ownCoordinatorEpoch);
         AuditLog changes = new AuditLog(store);
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BackupTable backup = new BackupTable(store, features);
@@ -89,6 +93,7 @@ public record ReplicatedState(
                         enqueueApplier,
                         pendingTable,
                         settings,
+                        directory,
                         changes,
                         consumers,
                         backup,
@@ -104,6 +109,7 @@ public record ReplicatedState(
                 enqueueApplier,
                 pendingTable,
                 settings,
+                directory,
                 changes,
                 consumers,
                 backup,

@@ -35,6 +35,11 @@ public final class ProgressLog {
         service.runOnLeaderLoop(request, action);
     }
 
+    /** Runs one of the two actions on the event loop. Thread-safe. */
+    public void runAsLeader(Runnable action, Runnable otherwise) {
+        service.term().executeAsLeader(action, otherwise);
+    }
+
     /** Runs the action on a worker once a quorum has confirmed the leader, or fails the request. Thread-safe. */
     public void runAfterLeadershipConfirmed(PendingRequest request, Runnable action) {
         service.runAfterLeadershipConfirmed(request, action);

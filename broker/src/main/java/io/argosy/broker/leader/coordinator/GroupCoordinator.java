@@ -1,8 +1,11 @@
 package io.argosy.broker.leader.coordinator;
 
+import static io.argosy.broker.state.directory.BrokerGroupDirectory.NO_EPOCH;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupCompletion;
@@ -17,6 +20,9 @@ import io.argosy.broker.api.GroupError;
 import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.consume.CoordinatedGroups;
 import io.argosy.broker.leader.consume.ProgressLog;
@@ -42,10 +48,12 @@ import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -56,6 +64,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link GroupCoordinatorApi} with one {@link RebalancingGroup} for each consumer group that has members, and
@@ -86,6 +95,12 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     /** The term whose members are loaded. */
     private volatile long term = NOT_LEADING;
 
+    /** The coordinator epoch whose members are loaded. */
+    private long epoch = NO_EPOCH;
+
+    private final OffsetHost host;
+    private volatile @Nullable BrokerGroupCluster cluster;
+    private @Nullable OffsetForwarder forwarder;
     private long memberCount;
 
     /**
@@ -105,6 +120,37 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         this.onUsed = onUsed;
         this.reconnecting = new ReconnectingConsumers(progress, mayHaveOtherConsumers);
         this.groupOffsets = new GroupOffsets(dependencies.topicAccess(), dependencies.groupTable());
+        this.host = new OffsetHost(this, clients);
+    }
+
+    /** Lets consumer groups read the topics of other broker groups. Call it before the first request. */
+    public void connect(BrokerGroupCluster brokerGroups) {
+        cluster = brokerGroups;
+    }
+
+    /** Returns empty if there is no other broker group. */
+    private Optional<OffsetForwarder> forwarder() {
+        BrokerGroupCluster others = cluster;
+        if (forwarder == null && others != null && epoch != NO_EPOCH && !others.isAlone()) {
+            forwarder = others.ownUuid()
+                    .map(uuid -> new OffsetForwarder(
+                            others, progress, groupOffsets, new ForwardedBatch.Stamp(uuid, epoch, term, 0)))
+                    .orElse(null);
+        }
+        return Optional.ofNullable(forwarder);
+    }
+
+    /** Serves the coordinator in another broker group. The future fails if the batch has no effect. Thread-safe. */
+    public CompletableFuture<List<ForwardedBatch.Result>> execute(ForwardedBatch batch) {
+        CompletableFuture<BrokerGroupCluster> leading = new CompletableFuture<>();
+        var results = leading.thenCompose(others -> host.execute(batch, term, others));
+        progress.runAsLeader(
+                () -> {
+                    syncLeadership();
+                    leading.complete(Objects.requireNonNull(cluster));
+                },
+                () -> leading.completeExceptionally(BrokerError.retryLater("this replica is not the leader")));
+        return results;
     }
 
     @Override
@@ -123,13 +169,36 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                 request.rebalanceTimeoutMillis(),
                 request.protocols(),
                 topics);
-        serve(context, request.group(), completion, group -> {
-            List<String> added = topics.stream()
-                    .filter(topic -> !group.topics().contains(topic))
-                    .toList();
-            admit(context, request.group(), added, Reason.INCOMPATIBLE_PROTOCOL);
+        String name = request.group();
+        Consumer<RebalancingGroup> join = group -> {
+            admitTopics(context, name, topics);
             group.join(request, profile, completion);
-        });
+        };
+        serve(
+                context,
+                name,
+                completion,
+                group -> forwarder()
+                        .filter(hosts -> !group.topics().containsAll(topics))
+                        .ifPresentOrElse(
+                                hosts -> {
+                                    var unused = hosts.admit(context, name, topics)
+                                            .thenAccept(conflict -> conflict.ifPresentOrElse(
+                                                    text -> completion.reject(
+                                                            new GroupError(Reason.INCOMPATIBLE_PROTOCOL, text)),
+                                                    () -> serve(context, name, completion, join)));
+                                },
+                                () -> join.accept(group)));
+    }
+
+    /** Throws unless a member may subscribe to the topics. */
+    void admitTopics(Caller caller, String group, List<String> topics) {
+        admit(caller, group, withoutSubscribed(group, topics), Reason.INCOMPATIBLE_PROTOCOL);
+    }
+
+    private List<String> withoutSubscribed(String group, Collection<String> topics) {
+        Set<String> subscribed = topicsOf(group);
+        return topics.stream().filter(topic -> !subscribed.contains(topic)).toList();
     }
 
     @Override
@@ -162,24 +231,34 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             GroupCompletion<Map<QueueName, BrokerError>> completion) {
         String name = membership.group();
         serve(context, name, completion, group -> {
-            boolean isMember = group.admitCommit(membership);
-            GroupOffsets.CheckedCommit commit = groupOffsets.check(context, name, offsets);
-            if (!group.topics().containsAll(commit.topics())) {
-                admit(
-                        context,
-                        name,
-                        commit.topics().stream()
-                                .filter(topic -> !group.topics().contains(topic))
-                                .toList(),
-                        Reason.UNKNOWN_MEMBER);
-            }
-            if (isMember) {
-                clients.recordReceived(
-                        ClientKey.of(context.identity(), membership.member().memberId()),
-                        countConsumed(commit.offsets()));
-            }
-            progress.commit(commit.offsets(), completion, () -> completion.complete(commit.errors()));
+            Optional<String> memberId = group.admitCommit(membership)
+                    ? Optional.of(membership.member().memberId())
+                    : Optional.empty();
+            forwarder()
+                    .ifPresentOrElse(
+                            hosts -> hosts.commit(
+                                    context,
+                                    name,
+                                    offsets,
+                                    (own, part) -> commitHere(context, name, memberId, own, part),
+                                    completion),
+                            () -> commitHere(context, name, memberId, offsets, completion));
         });
+    }
+
+    void commitHere(
+            Caller caller,
+            String group,
+            Optional<String> memberId,
+            Map<QueueName, CommittedOffset> offsets,
+            Completion<Map<QueueName, BrokerError>> completion) {
+        GroupOffsets.CheckedCommit commit = groupOffsets.check(caller, group, offsets);
+        if (!topicsOf(group).containsAll(commit.topics())) {
+            admit(caller, group, withoutSubscribed(group, commit.topics()), Reason.UNKNOWN_MEMBER);
+        }
+        memberId.ifPresent(
+                id -> clients.recordReceived(ClientKey.of(caller.identity(), id), countConsumed(commit.offsets())));
+        progress.commit(commit.offsets(), completion, () -> completion.complete(commit.errors()));
     }
 
     private int countConsumed(Map<GroupQueueKey, CommittedOffset> offsets) {
@@ -195,20 +274,48 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     @Override
     public void fetchCommitted(
             CallContext context, String name, Optional<Set<QueueName>> queues, GroupCompletion<Offsets> completion) {
-        Runnable lookUp = () -> groupOffsets.lookUp(context, name, queues, completion);
+        BrokerGroupCluster others = cluster;
+        if (others == null || others.isAlone()) {
+            serve(
+                    context,
+                    lookupAction(context, name),
+                    name,
+                    completion,
+                    group -> lookUpHere(context, name, queues, completion));
+            return;
+        }
+        var unused = others.survey()
+                .thenAccept(view -> serve(
+                        context,
+                        lookupAction(context, name),
+                        name,
+                        completion,
+                        group -> forwarder()
+                                .ifPresentOrElse(
+                                        hosts -> hosts.lookUp(
+                                                view,
+                                                context,
+                                                name,
+                                                queues,
+                                                (own, part) -> lookUpHere(context, name, own, part),
+                                                completion),
+                                        completion::notLeader)));
+    }
+
+    Action lookupAction(Caller caller, String group) {
+        return dependencies.topicAccess().authorizer().offsetLookupAction(caller, Resource.GROUP, group);
+    }
+
+    void lookUpHere(Caller caller, String group, Optional<Set<QueueName>> queues, Completion<Offsets> completion) {
         // A client expects to see a commit that it has sent before, even if it has not waited for the response.
-        serve(
-                context,
-                dependencies.topicAccess().authorizer().offsetLookupAction(context, Resource.GROUP, name),
-                name,
-                completion,
-                group -> progress.onCommit(outcome -> {
-                    if (outcome.isDone()) {
-                        progress.runAfterLeadershipConfirmed(completion, lookUp);
-                    } else {
-                        outcome.failRequest(completion);
-                    }
-                }));
+        progress.onCommit(outcome -> {
+            if (outcome.isDone()) {
+                progress.runAfterLeadershipConfirmed(
+                        completion, () -> groupOffsets.lookUp(caller, group, queues, completion));
+            } else {
+                outcome.failRequest(completion);
+            }
+        });
     }
 
     @Override
@@ -216,7 +323,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         var request = new Inspection(new CompletableFuture<>());
         progress.runAsLeader(request, () -> {
             syncLeadership();
-            if (term == NOT_LEADING) {
+            if (epoch == NO_EPOCH) {
                 request.notLeader();
                 return;
             }
@@ -270,7 +377,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             Consumer<RebalancingGroup> action) {
         progress.runAsLeader(completion, () -> {
             syncLeadership();
-            if (term == NOT_LEADING) {
+            if (epoch == NO_EPOCH) {
                 completion.notLeader();
                 return;
             }
@@ -287,7 +394,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         });
     }
 
-    private void authorize(Caller caller, Action needed, String group) {
+    void authorize(Caller caller, Action needed, String group) {
         features.disabledReason(Feature.KAFKA_PROTOCOL).ifPresent(reason -> {
             throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
         });
@@ -342,7 +449,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     public void syncLeadership() {
         LeadershipView.View view = dependencies.leadership().view();
         long current = view.isLeader() ? view.term() : NOT_LEADING;
-        if (current == term) {
+        long currentEpoch = view.isLeader() ? dependencies.groupTable().coordinatorEpoch() : NO_EPOCH;
+        if (current == term && currentEpoch == epoch) {
             return;
         }
 
@@ -351,6 +459,9 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             group.close();
         }
         groups.clear();
+        host.clear();
+        forwarder = null;
+        epoch = currentEpoch;
         if (view.isLeader()) {
             reconnecting.onElected();
             // Sessions must expire even if no member ever contacts this leader.
@@ -368,15 +479,20 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     /** A session can outlast the registry's expiry, and a subscribed topic can be created without a rebalance. */
     @Override
     public void runMaintenance() {
-        groups.forEach((name, group) -> {
-            group.members().stream()
-                    .filter(member -> !clients.renewKafkaMember(keyOf(member)))
-                    .forEach(member -> register(name, member));
-            protectUnreadMessages(name);
-        });
+        syncLeadership();
+        groups.forEach((name, group) -> renew(name, group.members()));
+        host.groups().forEach(name -> renew(name, host.generation(name).members()));
+        forwarder().ifPresent(hosts -> hosts.syncMembers(groups.keySet()));
     }
 
-    private void protectUnreadMessages(String group) {
+    private void renew(String group, List<Member> members) {
+        members.stream()
+                .filter(member -> !clients.renewKafkaMember(keyOf(member)))
+                .forEach(member -> register(group, member));
+        protectUnreadMessages(group);
+    }
+
+    void protectUnreadMessages(String group) {
         if (!THROWAWAY_GROUP.matcher(group).matches()) {
             topicsOf(group)
                     .forEach(name -> dependencies
@@ -389,7 +505,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     @Override
     public boolean isInUse(String name) {
         RebalancingGroup group = groups.get(name);
-        return group != null && group.isInUse();
+        return group == null ? host.groups().contains(name) : group.isInUse();
     }
 
     @Override
@@ -403,18 +519,24 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
 
     private Set<String> topicsOf(String name) {
         RebalancingGroup group = groups.get(name);
-        return group == null ? Set.of() : group.topics();
+        return group == null ? host.topics(name) : group.topics();
     }
 
-    /** Lists the stored members' queues in each of their topics, sorted by topic and member. Thread-safe. */
+    /** Lists the stored members' queues in this broker group, sorted by topic and member. Thread-safe. */
     public List<Assignment> assignments(String group) {
-        GroupGeneration generation = dependencies.groupTable().generation(group);
+        GroupGeneration generation = host.groups().contains(group)
+                ? host.generation(group)
+                : dependencies.groupTable().generation(group);
+        ClusterView view =
+                Optional.ofNullable(cluster).map(BrokerGroupCluster::view).orElse(ClusterView.ALONE);
         List<Assignment> assignments = new ArrayList<>();
         for (Member member : generation.members()) {
             Map<String, BitSet> queues = ConsumerEncoding.assignedQueues(
                     generation.protocolType(), member.assignment(), dependencies.topics());
-            member.profile()
-                    .topics()
+            member.profile().topics().stream()
+                    .filter(topic -> view.locate(topic, dependencies.topics().topic(topic))
+                            .peer()
+                            .isEmpty())
                     .forEach(topic -> assignments.add(
                             new Assignment(topic, member.id(), queues.getOrDefault(topic, new BitSet()))));
         }
@@ -422,7 +544,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         return assignments;
     }
 
-    private void register(String group, Member member) {
+    void register(String group, Member member) {
         clients.putKafkaMember(
                 keyOf(member),
                 group,
@@ -430,7 +552,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                 member.profile().topics());
     }
 
-    private static String keyOf(Member member) {
+    static String keyOf(Member member) {
         return ClientKey.of(member.profile().user(), member.id());
     }
 
@@ -450,7 +572,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
 
         @Override
         public void store(GroupGeneration generation, Consumer<Boolean> listener) {
-            StoreGeneration command = new StoreGeneration(dependencies.clock().millis(), term, name, generation);
+            StoreGeneration command = new StoreGeneration(dependencies.clock().millis(), term, name, generation, epoch);
             protectUnreadMessages(name);
             progress.onCommit(earlier -> {
                 if (earlier.isDone()) {
@@ -459,9 +581,10 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                             .propose(
                                     command,
                                     Boolean.class,
-                                    outcome -> progress.loop()
-                                            .execute(() -> listener.accept(
-                                                    outcome instanceof Outcome.Done<Boolean> done && done.result())));
+                                    outcome -> progress.loop().execute(() -> {
+                                        forwarder().ifPresent(hosts -> hosts.sendMembers(name));
+                                        listener.accept(outcome instanceof Outcome.Done<Boolean> done && done.result());
+                                    }));
                 } else {
                     listener.accept(false);
                 }

@@ -23,7 +23,7 @@ import java.util.Set;
 
 /** Validates and looks up the offsets of Kafka consumer groups. Thread-safe. */
 record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
-    private static final int METADATA_CHARS_MAX = 4096;
+    static final int METADATA_CHARS_MAX = 4096;
 
     /** Metadata is kept on disk, so only this limit bounds the memory of a lookup. */
     private static final int LOOKUP_METADATA_CHARS_MAX = 8 << 20;
@@ -40,11 +40,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
             if (key.isEmpty()) {
                 commit.errors.put(queue, errorsByTopic.getOrDefault(queue.topic(), noSuchQueue()));
             } else if (offset.metadata().length() > METADATA_CHARS_MAX) {
-                commit.errors.put(
-                        queue,
-                        new BrokerError(
-                                ErrorCode.PAYLOAD_TOO_LARGE,
-                                "the metadata of an offset must not exceed " + METADATA_CHARS_MAX + " characters"));
+                commit.errors.put(queue, metadataTooLarge());
             } else {
                 commit.offsets.put(key.get(), offset);
                 commit.topics.add(queue.topic());
@@ -100,6 +96,12 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
         }
     }
 
+    static BrokerError metadataTooLarge() {
+        return new BrokerError(
+                ErrorCode.PAYLOAD_TOO_LARGE,
+                "the metadata of an offset must not exceed " + METADATA_CHARS_MAX + " characters");
+    }
+
     private static BrokerError noSuchQueue() {
         return new BrokerError(
                 ErrorCode.TOPIC_NOT_FOUND, "an offset was committed for a queue that its topic does not have");
@@ -107,6 +109,20 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
 
     boolean mayRead(Caller caller, String topic) {
         return allows(caller, Action.SUBSCRIBE, topic);
+    }
+
+    boolean mayLookUp(Caller caller, String topic) {
+        return allows(caller, access.authorizer().offsetLookupAction(caller, Resource.TOPIC, topic), topic);
+    }
+
+    /** Returns why the caller cannot use a topic of this name, wherever it is hosted. */
+    Optional<BrokerError> rejection(Caller caller, Use use, String topic) {
+        try {
+            var unused = access.findAuthorizedTopic(caller, use, topic);
+            return Optional.empty();
+        } catch (BrokerError error) {
+            return Optional.of(error);
+        }
     }
 
     private boolean allows(Caller caller, Action action, String topic) {
@@ -118,7 +134,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
         Set<QueueName> queues = new LinkedHashSet<>();
         table.unreadByTopic(group).forEach((topicId, started) -> {
             String topic = access.topics().nameOf(topicId);
-            if (allows(caller, access.authorizer().offsetLookupAction(caller, Resource.TOPIC, topic), topic)) {
+            if (mayLookUp(caller, topic)) {
                 started.forEach(queue -> queues.add(new QueueName(topic, queue.queueId())));
             }
         });

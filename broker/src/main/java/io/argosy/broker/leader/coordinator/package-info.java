@@ -17,6 +17,9 @@
  * <p>A join, sync or leave request succeeds only when the state that it reports is in the log, after all offset commits
  * that were accepted before. A new leader thus knows every member and generation that a client knows. It continues in
  * the stored phase, and restarts all deadlines.
+ *
+ * <p>One broker group coordinates all consumer groups of a cluster. Offsets stay with their topic, so
+ * {@code OffsetForwarder} sends commits and lookups to the {@code OffsetHost} of other broker groups.
  */
 @NullMarked
 package io.argosy.broker.leader.coordinator;

@@ -5,6 +5,12 @@ import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
+import io.argosy.broker.leader.cluster.ClusterView;
+import io.argosy.broker.leader.cluster.ClusterView.Location;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
@@ -14,47 +20,44 @@ import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.ReplicaId;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link ClusterMetadataApi} for this broker group. Thread-safe. */
+/** Implements {@link ClusterMetadataApi}. Thread-safe. */
 public final class ClusterMetadataService implements ClusterMetadataApi {
     private static final Logger log = LoggerFactory.getLogger(ClusterMetadataService.class);
 
     /** The client's retry creates the remaining topics. */
     static final int CREATIONS_PER_REQUEST_MAX = 100;
 
-    private static final int REPLICA_ID_BITS = 10;
-
-    /** Keeps node IDs far below 2^31, because Kafka's Java client derives further IDs by subtracting them from that. */
-    private static final int GROUP_HASH_MASK = (1 << 19) - 1;
-
     /** Kafka's tools would read offsets from this topic. For the other protocols, it is an ordinary name. */
     private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
     /**
      * @param ownGroup describes this broker group
-     * @param groupUuid returns the UUID of {@code ownGroup} cheaply
-     * @param isHostedElsewhere whether another broker group is known to host a topic
      * @param leaders connects to a replica that is the leader
      */
     public record Dependencies(
             Supplier<BrokerGroup> ownGroup,
-            Supplier<Optional<UUID>> groupUuid,
-            Predicate<String> isHostedElsewhere,
+            BrokerGroupCluster cluster,
             LeadershipView leadership,
             Function<ReplicaId, MetadataLeader> leaders,
             TopicCatalog topics,
@@ -65,50 +68,55 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     private final Dependencies dependencies;
     private final TopicCatalog topics;
+    private final BrokerGroupCluster cluster;
     private final MetadataSynchronizer synchronizer;
 
     public ClusterMetadataService(Dependencies dependencies) {
         this.dependencies = dependencies;
         this.topics = dependencies.topics;
+        this.cluster = dependencies.cluster;
         this.synchronizer =
                 new MetadataSynchronizer(dependencies.leadership, dependencies.leaders, topics, dependencies.timers);
     }
 
     @Override
     public CompletableFuture<Cluster> describeCluster() {
-        return synchronizer.synchronize().thenApply(this::cluster);
+        return takeSnapshot().thenApply(Snapshot::toCluster);
     }
 
-    private Cluster cluster(Optional<Confirmation> confirmation) {
-        BrokerGroup group = dependencies.ownGroup.get();
+    private CompletableFuture<Snapshot> takeSnapshot() {
+        return synchronizer
+                .synchronize()
+                .thenCompose(confirmation -> cluster.survey().thenApply(view -> new Snapshot(confirmation, view)));
+    }
+
+    @Override
+    public Optional<Leader> leader() {
+        return replicas(dependencies.ownGroup.get(), Optional.empty(), cluster.view())
+                .leader();
+    }
+
+    private static Replicas replicas(BrokerGroup group, Optional<Confirmation> confirmation, ClusterView view) {
         // A client forgets the replicas that are not listed, so it must be left with a majority to ask after a
         // failover.
         List<Integer> offline = confirmation
                 .map(Confirmation::offlineReplicaIds)
                 .filter(ids -> 2 * ids.size() < group.replicas().size())
                 .orElse(List.of());
-        return new Cluster(
-                confirmation
-                        .map(confirmed -> leader(group, confirmed.leader().value(), confirmed.term()))
-                        .orElseGet(this::leader),
-                nodes(group, id -> !offline.contains(id)),
-                nodes(group, offline::contains));
+        Optional<Integer> leaderId =
+                confirmation.map(confirmed -> confirmed.leader().value()).or(group::leader);
+        int epoch = (int) Math.min(confirmation.map(Confirmation::term).orElse(group.term()), Integer.MAX_VALUE);
+        return new Replicas(
+                group.name(),
+                nodes(group, view, id -> leaderId.equals(Optional.of(id))).stream()
+                        .findFirst()
+                        .map(node -> new Leader(node, epoch)),
+                nodes(group, view, id -> !offline.contains(id)),
+                nodes(group, view, offline::contains));
     }
 
-    @Override
-    public Optional<Leader> leader() {
-        BrokerGroup group = dependencies.ownGroup.get();
-        return group.leader().flatMap(id -> leader(group, id, group.term()));
-    }
-
-    private static Optional<Leader> leader(BrokerGroup group, int replicaId, long term) {
-        return nodes(group, id -> id == replicaId).stream()
-                .findFirst()
-                .map(node -> new Leader(node, (int) Math.min(term, Integer.MAX_VALUE)));
-    }
-
-    private static List<Node> nodes(BrokerGroup group, IntPredicate replicaIds) {
-        int prefix = (group.name().hashCode() & GROUP_HASH_MASK) << REPLICA_ID_BITS;
+    private static List<Node> nodes(BrokerGroup group, ClusterView view, IntPredicate replicaIds) {
+        int prefix = NodeIds.prefixOf(group, view.directory());
         return group.replicas().stream()
                 .filter(replica -> replicaIds.test(replica.id()))
                 .map(replica -> new Node(prefix | replica.id(), replica.clientHost(), replica.clientPort()))
@@ -117,74 +125,42 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
 
     @Override
     public CompletableFuture<Description> describeTopics(Caller caller, TopicQuery query, Executor executor) {
-        Function<Optional<Confirmation>, CompletableFuture<Description>> createAndDescribe = confirmation -> {
-            List<String> missing = topicsToCreate(caller, query);
-            if (confirmation.isEmpty() || missing.isEmpty()) {
-                return CompletableFuture.completedFuture(describe(caller, query, confirmation, Map.of()));
+        Function<Snapshot, CompletableFuture<Description>> createAndDescribe = snapshot -> {
+            List<String> missing = snapshot.topicsToCreate(caller, query);
+            if (missing.isEmpty()) {
+                return CompletableFuture.completedFuture(snapshot.describe(caller, query, Map.of()));
             }
-            return create(confirmation.get().leader(), caller, missing)
-                    .thenCompose(errors -> synchronizer
-                            .synchronize()
-                            .thenApplyAsync(afterCreation -> describe(caller, query, afterCreation, errors), executor));
+            return create(snapshot, caller, missing)
+                    .thenCompose(errors -> takeSnapshot()
+                            .thenApplyAsync(afterCreation -> afterCreation.describe(caller, query, errors), executor));
         };
-        return synchronizer.synchronize().thenComposeAsync(createAndDescribe, executor);
-    }
-
-    private List<String> topicsToCreate(Caller caller, TopicQuery query) {
-        if (!query.autoCreate()
-                || dependencies.ownGroup.get().autoCreatedTopicQueueCount().isEmpty()) {
-            return List.of();
-        }
-        return query.names().stream()
-                .distinct()
-                .filter(name -> topics.topic(name).isEmpty()
-                        && ResourceNames.creatableBySend(name)
-                        && rejection(caller, name).isEmpty()
-                        && dependencies.authorizer.mayWrite(caller.identity().user(), name))
-                .toList();
+        return takeSnapshot().thenComposeAsync(createAndDescribe, executor);
     }
 
     /** Returns a future of the error to report for each of the topics, if it is still missing afterwards. */
-    private CompletableFuture<Map<String, BrokerError>> create(ReplicaId leader, Caller caller, List<String> names) {
-        Map<String, BrokerError> errors = new HashMap<>();
+    private CompletableFuture<Map<String, BrokerError>> create(Snapshot snapshot, Caller caller, List<String> names) {
+        Map<String, BrokerError> errors = new ConcurrentHashMap<>();
         names.forEach(name -> errors.put(name, unconfirmed()));
-        CompletableFuture<Map<String, BrokerError>> creation = dependencies
-                .leaders
-                .apply(leader)
-                .autoCreate(
-                        caller.identity().user(), names.subList(0, Math.min(names.size(), CREATIONS_PER_REQUEST_MAX)));
-        var timeout = dependencies.timers.schedule(
-                MetadataSynchronizer.WAIT_MAX.toNanos(), () -> creation.complete(Map.of()));
-        return creation.handle((rejections, failure) -> {
+        List<CompletableFuture<?>> creations = new ArrayList<>();
+        names.stream()
+                .limit(CREATIONS_PER_REQUEST_MAX)
+                .collect(Collectors.groupingBy(
+                        name -> RouteEncoder.brokerGroupForNewTopic(name, snapshot.groups)
+                                .orElseThrow(),
+                        LinkedHashMap::new,
+                        Collectors.toList()))
+                .forEach((group, share) -> creations.add(
+                        snapshot.autoCreate(group, caller.identity().user(), share)
+                                .thenAccept(errors::putAll)));
+        CompletableFuture<Void> all = CompletableFuture.allOf(creations.toArray(CompletableFuture[]::new));
+        var timeout = dependencies.timers.schedule(MetadataSynchronizer.WAIT_MAX.toNanos(), () -> all.complete(null));
+        return all.handle((done, failure) -> {
             timeout.cancel();
-            if (failure == null) {
-                errors.putAll(rejections);
-            } else {
-                log.debug("the leader did not respond to the creation of topics leader={}", leader, failure);
+            if (failure != null) {
+                log.debug("a leader did not respond to the creation of topics", failure);
             }
             return errors;
         });
-    }
-
-    private Description describe(
-            Caller caller,
-            TopicQuery query,
-            Optional<Confirmation> confirmation,
-            Map<String, BrokerError> creationErrors) {
-        BrokerError ifMissing = confirmation.isPresent()
-                ? new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "there is no such topic")
-                : unconfirmed();
-        Stream<Topic> described = query.all()
-                ? topics.all().stream()
-                        .filter(topic -> rejection(caller, topic.name()).isEmpty())
-                        .map(this::toTopic)
-                : Stream.concat(
-                        query.names().stream()
-                                .distinct()
-                                .map(name ->
-                                        describeByName(caller, name, creationErrors.getOrDefault(name, ifMissing))),
-                        query.uuids().stream().distinct().map(uuid -> describeByUuid(caller, uuid, ifMissing)));
-        return new Description(cluster(confirmation), described.toList());
     }
 
     private static BrokerError reserved(String topic) {
@@ -196,35 +172,169 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
                 ErrorCode.HA_NOT_AVAILABLE, "the leader has not confirmed whether the topic exists; try again");
     }
 
-    private Topic describeByName(Caller caller, String name, BrokerError ifMissing) {
-        // A client gives up after this error, so only the lookup can record the missing permission.
-        Optional<BrokerError> error = rejection(caller, name)
-                .map(found -> found.code() == ErrorCode.FORBIDDEN
-                        ? dependencies.authorizer.routeLookupError(caller, name).orElse(found)
-                        : found);
-        return topics.topic(name)
-                .filter(topic -> error.isEmpty())
-                .map(this::toTopic)
-                .orElseGet(
-                        () -> new Topic(Optional.of(name), Optional.empty(), 0, Optional.of(error.orElse(ifMissing))));
-    }
+    /** The responses of all leaders to one request. */
+    private final class Snapshot {
 
-    private Topic describeByUuid(Caller caller, UUID uuid, BrokerError ifMissing) {
-        // IDs can be guessed, so that of a hidden topic must get the same error as an unused one.
-        Optional<TopicView> found = find(uuid)
-                .filter(topic -> dependencies
-                        .authorizer
-                        .topicVisibilityError(caller, topic.name())
-                        .isEmpty());
-        Optional<BrokerError> error = found.flatMap(topic -> rejection(caller, topic.name()));
-        return found.filter(topic -> error.isEmpty())
-                .map(this::toTopic)
-                .orElseGet(
-                        () -> new Topic(Optional.empty(), Optional.of(uuid), 0, Optional.of(error.orElse(ifMissing))));
-    }
+        private final Optional<Confirmation> confirmation;
+        private final ClusterView view;
+        private final Replicas own;
+        private final Map<UUID, Replicas> others = new LinkedHashMap<>();
+        private final List<BrokerGroup> groups = new ArrayList<>();
 
-    private Topic toTopic(TopicView topic) {
-        return new Topic(Optional.of(topic.name()), uuidOf(topic), topic.queueCount(), Optional.empty());
+        Snapshot(Optional<Confirmation> confirmation, ClusterView view) {
+            this.confirmation = confirmation;
+            this.view = view;
+            groups.add(dependencies.ownGroup.get().asAvailable());
+            own = replicas(groups.get(0), confirmation, view);
+            view.peers().forEach(peer -> peer.report().ifPresent(report -> add(peer, report)));
+        }
+
+        private void add(Peer peer, Report report) {
+            BrokerGroup group = report.group();
+            groups.add(group.asAvailable());
+            others.put(
+                    peer.listing().uuid(),
+                    peer.responsive()
+                            ? replicas(group, Optional.of(report.confirmation()), view)
+                            : new Replicas(group.name(), Optional.empty(), List.of(), nodes(group, view, id -> true)));
+        }
+
+        Cluster toCluster() {
+            Optional<Replicas> coordinator = view.equals(ClusterView.ALONE)
+                    ? Optional.of(own)
+                    : view.directory()
+                            .coordinator()
+                            .map(listing -> cluster.ownUuid().equals(Optional.of(listing.uuid()))
+                                    ? own
+                                    : others.get(listing.uuid()));
+            return new Cluster(
+                    own,
+                    List.copyOf(others.values()),
+                    coordinator.flatMap(Replicas::leader).map(Leader::node));
+        }
+
+        List<String> topicsToCreate(Caller caller, TopicQuery query) {
+            if (!query.autoCreate()
+                    || confirmation.isEmpty()
+                    || groups.stream()
+                            .allMatch(
+                                    group -> group.autoCreatedTopicQueueCount().isEmpty())) {
+                return List.of();
+            }
+            return query.names().stream()
+                    .distinct()
+                    .filter(name -> topics.topic(name).isEmpty()
+                            && view.locate(name, Optional.empty()).isLocal()
+                            && ResourceNames.creatableBySend(name)
+                            && rejection(caller, name).isEmpty()
+                            && dependencies.authorizer.mayWrite(
+                                    caller.identity().user(), name))
+                    .toList();
+        }
+
+        CompletableFuture<Map<String, BrokerError>> autoCreate(BrokerGroup group, String user, List<String> names) {
+            return view.peers().stream()
+                    .filter(peer ->
+                            group.groupUuid().equals(Optional.of(peer.listing().uuid())))
+                    .findFirst()
+                    .map(peer -> cluster.network().autoCreate(peer.address(), user, names))
+                    .orElseGet(() -> dependencies
+                            .leaders
+                            .apply(confirmation.orElseThrow().leader())
+                            .autoCreate(user, names));
+        }
+
+        Description describe(Caller caller, TopicQuery query, Map<String, BrokerError> creationErrors) {
+            BrokerError ifMissing = confirmation.isPresent()
+                    ? view.unavailable()
+                            .orElseGet(() -> new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "there is no such topic"))
+                    : unconfirmed();
+            Map<UUID, String> remoteNames = new HashMap<>();
+            if (query.all() || !query.uuids().isEmpty()) {
+                view.peers()
+                        .forEach(peer -> peer.topics()
+                                .forEach((name, topic) -> remoteNames.put(
+                                        ClusterMetadataApi.topicUuid(
+                                                peer.listing().uuid(), topic.topicId()),
+                                        name)));
+            }
+            Stream<Topic> described = query.all()
+                    ? Stream.concat(topics.all().stream().map(TopicView::name), remoteNames.values().stream())
+                            .sorted()
+                            .distinct()
+                            .filter(name -> rejection(caller, name).isEmpty())
+                            .map(name -> describeByName(name, ifMissing))
+                            .filter(topic -> topic.error().stream()
+                                    .allMatch(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE))
+                    : Stream.concat(
+                            query.names().stream()
+                                    .distinct()
+                                    .map(name -> rejection(caller, name)
+                                            .map(error -> rejected(caller, name, error))
+                                            .orElseGet(() -> describeByName(
+                                                    name, creationErrors.getOrDefault(name, ifMissing)))),
+                            query.uuids().stream()
+                                    .distinct()
+                                    .map(uuid -> describeByUuid(caller, uuid, remoteNames, ifMissing)));
+            return new Description(toCluster(), described.toList());
+        }
+
+        private Topic describeByName(String name, BrokerError ifMissing) {
+            Optional<TopicView> local = topics.topic(name);
+            Location location = view.locate(name, local);
+            if (location.error().isPresent()) {
+                return failed(name, confirmation.isPresent() ? location.error().get() : unconfirmed());
+            }
+            if (location.isLocal()) {
+                return local.map(topic -> new Topic(
+                                Optional.of(name),
+                                uuidOf(topic),
+                                topic.queueCount(),
+                                Optional.of(own),
+                                Optional.empty()))
+                        .orElseGet(() -> failed(name, ifMissing));
+            }
+            // A replica that lags may not know that its own broker group holds the pin.
+            if (!location.pinned() && confirmation.isEmpty()) {
+                return failed(name, unconfirmed());
+            }
+            Peer peer = location.peer().orElseThrow();
+            UUID host = peer.listing().uuid();
+            HostedTopic topic = Objects.requireNonNull(peer.topics().get(name));
+            return new Topic(
+                    Optional.of(name),
+                    Optional.of(ClusterMetadataApi.topicUuid(host, topic.topicId())),
+                    topic.queueCount(),
+                    Optional.ofNullable(others.get(host)),
+                    Optional.empty());
+        }
+
+        /** IDs can be guessed, so a topic that the caller cannot use looks like a missing one. */
+        private Topic describeByUuid(Caller caller, UUID uuid, Map<UUID, String> remoteNames, BrokerError ifMissing) {
+            return topicName(uuid)
+                    .or(() -> Optional.ofNullable(remoteNames.get(uuid)))
+                    .filter(name -> rejection(caller, name).isEmpty())
+                    .map(name -> describeByName(name, ifMissing))
+                    .filter(topic -> topic.uuid().equals(Optional.of(uuid)))
+                    .orElseGet(() -> new Topic(
+                            Optional.empty(), Optional.of(uuid), 0, Optional.empty(), Optional.of(ifMissing)));
+        }
+
+        /** A client gives up after this error, so only the lookup can record the missing permission. */
+        private Topic rejected(Caller caller, String name, BrokerError error) {
+            return failed(
+                    name,
+                    error.code() == ErrorCode.FORBIDDEN
+                            ? dependencies
+                                    .authorizer
+                                    .routeLookupError(caller, name)
+                                    .orElse(error)
+                            : error);
+        }
+
+        private Topic failed(String name, BrokerError error) {
+            return new Topic(Optional.of(name), Optional.empty(), 0, Optional.empty(), Optional.of(error));
+        }
     }
 
     /** Returns why the caller cannot use a topic of this name, whether or not it exists. */
@@ -234,17 +344,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
         }
         return ResourceNames.topicNameError(name)
                 .map(problem -> new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem))
-                .or(() -> dependencies.authorizer.topicVisibilityError(caller, name))
-                .or(() -> spreadTopicError(name));
-    }
-
-    private Optional<BrokerError> spreadTopicError(String name) {
-        return topics.topic(name)
-                .filter(topic -> !topic.pinned() && dependencies.isHostedElsewhere.test(name))
-                .map(topic -> new BrokerError(
-                        ErrorCode.ILLEGAL_TOPIC,
-                        "topic " + name + " spans several broker groups, which each number their queues from 0; use a"
-                                + " topic that is hosted on one broker group"));
+                .or(() -> dependencies.authorizer.topicVisibilityError(caller, name));
     }
 
     @Override
@@ -263,7 +363,7 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
     }
 
     private Optional<UUID> uuidOf(TopicView topic) {
-        return dependencies.groupUuid.get().map(group -> ClusterMetadataApi.topicUuid(group, topic.topicId()));
+        return cluster.ownUuid().map(group -> ClusterMetadataApi.topicUuid(group, topic.topicId()));
     }
 
     @Override
@@ -272,21 +372,71 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
             return Optional.of(reserved(name));
         }
         Optional<TopicView> topic = topics.topic(name);
-        if (topic.isEmpty()
-                || topic.get().pinned()
+        ClusterView view = cluster.view();
+        if ((topic.filter(TopicView::pinned).isPresent()
+                        && (view.peers().isEmpty() || view.locate(name, topic).pinned()))
                 || !dependencies.leadership.view().isLeader()
                 || !mayUse(caller, name)) {
+            return Optional.empty();
+        }
+        // The topic was read first, so a broker group that is unknown now will see the topic in its first survey.
+        if (!cluster.isAlone()) {
+            Location location = view.locate(name, topic);
+            return location.error()
+                    .or(() -> Optional.of(
+                            topic.isPresent() && location.isLocal()
+                                    ? BrokerError.retryLater(
+                                            "topic " + name
+                                                    + " is not pinned yet, because the log of a broker group accepts no entries; try again")
+                                    : new BrokerError(
+                                            ErrorCode.TOPIC_NOT_FOUND,
+                                            "this broker group does not serve topic " + name)));
+        }
+        if (topic.isEmpty()) {
             return Optional.empty();
         }
         Optional<BrokerError> error = dependencies
                 .features
                 .disabledReason(Feature.KAFKA_PROTOCOL)
-                .map(reason -> new BrokerError(ErrorCode.UNSUPPORTED, reason))
-                .or(() -> spreadTopicError(name));
+                .map(reason -> new BrokerError(ErrorCode.UNSUPPORTED, reason));
         if (error.isEmpty()) {
-            dependencies.pinner.pin(caller, topic.get());
+            var unused = dependencies.pinner.pin(caller, topic.get());
         }
         return error;
+    }
+
+    @Override
+    public CompletableFuture<?> prepareTopics(Caller caller, Supplier<Stream<String>> names, Executor executor) {
+        List<String> unsettled = cluster.isAlone()
+                        || !dependencies.leadership.view().isLeader()
+                ? List.of()
+                : names.get()
+                        .filter(name ->
+                                !cluster.view().locate(name, topics.topic(name)).pinned()
+                                        && !name.equals(OFFSETS_TOPIC)
+                                        && mayUse(caller, name))
+                        .distinct()
+                        .toList();
+        if (unsettled.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // Only a survey that begins after a topic's creation proves that no other broker group can pin its name.
+        List<TopicView> existing =
+                unsettled.stream().flatMap(name -> topics.topic(name).stream()).toList();
+        return cluster.announce()
+                .thenComposeAsync(
+                        view -> CompletableFuture.allOf(existing.stream()
+                                .filter(topic -> mayPin(view, topic))
+                                .map(topic -> dependencies.pinner.pin(caller, topic))
+                                .toArray(CompletableFuture[]::new)),
+                        executor);
+    }
+
+    private boolean mayPin(ClusterView view, TopicView topic) {
+        Optional<TopicView> current = topics.topic(topic.topicId()).filter(now -> !now.pinned());
+        return current.isPresent()
+                && view.locate(topic.name(), current).isLocal()
+                && cluster.ownUuid().filter(view::isKnownToAll).isPresent();
     }
 
     private boolean mayUse(Caller caller, String topic) {

@@ -13,7 +13,7 @@ import io.argosy.proto.v1.ChangeOutcome;
 import io.argosy.proto.v1.PassedOnBy;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -32,7 +32,7 @@ public final class TopicPinner {
     private final BiConsumer<Long, ChangeNote> auditLogger;
     private final MonotonicScheduler timers;
     private final InstantSource clock;
-    private final Set<Integer> pendingTopicIds = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, CompletableFuture<Void>> attemptsByTopicId = new ConcurrentHashMap<>();
 
     /** @param auditLogger writes an audit event with its number to the broker's log file */
     public TopicPinner(
@@ -46,20 +46,28 @@ public final class TopicPinner {
         this.clock = clock;
     }
 
-    void pin(Caller caller, TopicView topic) {
-        if (proposer.fence().closedReason().isPresent() || !pendingTopicIds.add(topic.topicId())) {
-            return;
+    /** Returns a future that completes when the attempt has ended, with or without a pin. */
+    CompletableFuture<Void> pin(Caller caller, TopicView topic) {
+        if (proposer.fence().closedReason().isPresent()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> attempt = new CompletableFuture<>();
+        CompletableFuture<Void> earlier = attemptsByTopicId.putIfAbsent(topic.topicId(), attempt);
+        if (earlier != null) {
+            return earlier;
         }
         // The event precedes the pin in the log, so that a failover cannot leave a pin without its event.
         CompletableFuture<Long> eventNumber = recordEvent(caller, topic);
         proposer.propose(new ConfigureTopic(clock.millis(), topic.name(), TopicSettings.PIN), outcome -> {
             if (outcome.isDone()) {
-                pendingTopicIds.remove(topic.topicId());
+                attemptsByTopicId.remove(topic.topicId());
                 var unused = eventNumber.thenAccept(this::recordSuccess);
             } else {
-                timers.schedule(RETRY_DELAY.toNanos(), () -> pendingTopicIds.remove(topic.topicId()));
+                timers.schedule(RETRY_DELAY.toNanos(), () -> attemptsByTopicId.remove(topic.topicId()));
             }
+            attempt.complete(null);
         });
+        return attempt;
     }
 
     /** Returns a future of the event's number, which completes only if the event is stored. */

@@ -342,6 +342,14 @@ final class AdminRpcTable {
         var metadata = new RemoteMetadataLeader.Handler(dependencies.leader().metadata());
         addUnauditedRpc(AdminGrpc.getConfirmLeaderMethod(), RequiredAccess.clusterSecret(), metadata::confirm);
         addUnauditedRpc(AdminGrpc.getAutoCreateTopicsMethod(), RequiredAccess.clusterSecret(), metadata::autoCreate);
+        var others = new BrokerGroupRpcHandler(dependencies.leader());
+        addUnauditedRpc(AdminGrpc.getSurveyBrokerGroupMethod(), RequiredAccess.clusterSecret(), others::survey);
+        addUnauditedRpc(AdminGrpc.getForwardOffsetsMethod(), RequiredAccess.clusterSecret(), others::execute);
+        addRpc(
+                AdminGrpc.getForgetBrokerGroupMethod(),
+                RequiredAccess.superuser(),
+                AuditRule.of("forget broker group"),
+                leaderOnlyHandler(Feature.KAFKA_BROKER_GROUPS, others::forget));
         addUnauditedRpc(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
             dependencies.stopReasonExchange().receive(report);
             call.respond(ReportStopResponse.getDefaultInstance());

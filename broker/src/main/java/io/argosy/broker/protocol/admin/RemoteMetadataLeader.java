@@ -41,11 +41,14 @@ record RemoteMetadataLeader(PeerAdminClient client, ReplicaId leader) implements
                 .addAllTopics(topics)
                 .build();
         return client.send(leader, AdminGrpc.getAutoCreateTopicsMethod(), request)
-                .thenApply(response -> response.getRejectionsList().stream()
-                        .collect(Collectors.toMap(
-                                AutoCreateTopicsResponse.Rejection::getTopic,
-                                rejection -> new BrokerError(
-                                        ErrorCode.valueOf(rejection.getCode()), rejection.getMessage()))));
+                .thenApply(RemoteMetadataLeader::rejectionsOf);
+    }
+
+    static Map<String, BrokerError> rejectionsOf(AutoCreateTopicsResponse response) {
+        return response.getRejectionsList().stream()
+                .collect(Collectors.toMap(
+                        AutoCreateTopicsResponse.Rejection::getTopic,
+                        rejection -> new BrokerError(ErrorCode.valueOf(rejection.getCode()), rejection.getMessage())));
     }
 
     /** Serves these requests on the leader. */

@@ -111,7 +111,9 @@ public interface Command {
         /** Publishes Kafka record batches to queues of one topic. */
         PUBLISH_RECORDS(37),
         /** Stores the members of a Kafka consumer group and their assignments. */
-        STORE_GENERATION(38);
+        STORE_GENERATION(38),
+        /** Adds to the stored list of the cluster's broker groups. */
+        MERGE_DIRECTORY(39);
 
         private static final Kind[] VALUES = values();
 

@@ -267,6 +267,14 @@
  * further parts                       each a whole PUBLISH_RECORDS command with the same topic and time
  * </pre>
  *
+ * MERGE_DIRECTORY ({@link io.argosy.broker.state.command.MergeDirectory}), from feature level 20 on:
+ *
+ * <pre>
+ * owner                10          16
+ * listings             26             each: UUID (16), name (text), version (8), removed (1), coordinator epoch (8),
+ *                                     comma-separated admin addresses (text)
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP, FORGET_TOPIC and
  * STORE_GENERATION are laid out in {@code io.argosy.broker.state.group}.
  */

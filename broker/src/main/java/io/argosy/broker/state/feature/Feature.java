@@ -183,7 +183,10 @@ public enum Feature {
     DELETION_PRECEDENCE(18, "deletions of consumer groups take precedence over copied settings"),
 
     /** Kafka's record batches, idempotent producers and consumer groups; pinned topics; dots in names. */
-    KAFKA_PROTOCOL(19, "Kafka clients, pinned topics and dots in names");
+    KAFKA_PROTOCOL(19, "Kafka clients, pinned topics and dots in names"),
+
+    /** The directory of broker groups, and coordinator epochs. */
+    KAFKA_BROKER_GROUPS(20, "Kafka clients on several broker groups");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredGroup;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
@@ -39,6 +40,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -68,6 +70,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
     private final Predicate<Feature> featureEnabled;
+    private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
@@ -210,7 +213,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private synchronized boolean storeGeneration(StoreGeneration command, long entryTerm, long entryTimeMillis) {
-        if (command.term() != entryTerm) {
+        if (command.term() != entryTerm || command.epoch() != coordinatorEpoch()) {
             return false;
         }
         if (!groups.containsKey(command.group())) {
@@ -223,7 +226,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns the consumer group's Kafka members. They are deleted with it, and not restored. */
     public synchronized GroupGeneration generation(String name) {
-        return generations.get(name);
+        return generations.get(name, coordinatorEpoch());
+    }
+
+    public synchronized boolean hasGenerations() {
+        return !generations.isEmpty();
+    }
+
+    /** Returns the epoch in which this broker group coordinates Kafka consumer groups, or {@code NO_EPOCH}. */
+    public long coordinatorEpoch() {
+        return coordinatorEpoch.getAsLong();
+    }
+
+    /** Call it before the first entry is applied. */
+    public void setCoordinatorEpoch(LongSupplier epoch) {
+        coordinatorEpoch = epoch;
     }
 
     /** Returns where a Kafka consumer resumes, whichever protocol has read the queue. May block on the state store. */

@@ -16,7 +16,7 @@ import java.util.Map;
 final class GenerationStore {
     private static final byte[] KEYS_END = "generation;".getBytes(StandardCharsets.UTF_8);
 
-    private final Map<String, GroupGeneration> generations = new HashMap<>();
+    private final Map<String, StoreGeneration> generations = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
     void load(StateStore store) {
@@ -24,17 +24,23 @@ final class GenerationStore {
         writes.clear();
         store.scan(Family.META, key(""), KEYS_END, (key, value) -> {
             StoreGeneration command = StoreGeneration.decode(ByteBuffer.wrap(value));
-            generations.put(command.group(), command.generation());
+            generations.put(command.group(), command);
             return true;
         });
     }
 
-    GroupGeneration get(String group) {
-        return generations.getOrDefault(group, GroupGeneration.NONE);
+    /** Members of another epoch may have successors at another coordinator, so they do not count. */
+    GroupGeneration get(String group, long epoch) {
+        StoreGeneration stored = generations.get(group);
+        return stored != null && stored.epoch() == epoch ? stored.generation() : GroupGeneration.NONE;
+    }
+
+    boolean isEmpty() {
+        return generations.isEmpty();
     }
 
     void put(StoreGeneration command) {
-        generations.put(command.group(), command.generation());
+        generations.put(command.group(), command);
         writes.put(key(command.group()), command.encode().array());
     }
 

@@ -112,7 +112,8 @@ public final class MessageEntry {
                 yield parts;
             }
             case KEEP, SAVE -> List.of(); // They hold only copies, which are read from the state store.
-            case CREATE_TOPIC, DELETE_TOPIC, DELETED_TOPIC, CONFIGURE, REPLACE_SETTINGS, NOTE_CHANGE -> List.of();
+            case CREATE_TOPIC, DELETE_TOPIC, DELETED_TOPIC, CONFIGURE, REPLACE_SETTINGS, MERGE_DIRECTORY, NOTE_CHANGE ->
+                List.of();
             case CONFIGURE_GROUP, DELETE_GROUP, DELETED_GROUP, FORGET_TOPIC, KEEP_FILTERS, STORE_GENERATION ->
                 List.of();
             case CONSUME, RECORD_CONSUMERS, WITHDRAW, FORGET, TRIM_LOG, RELEASE_SAVED, RAISE_LEVEL -> List.of();

@@ -13,16 +13,24 @@ import io.argosy.broker.api.ClusterMetadataApi.Node;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
+import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.DirectoryTable;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicTable;
@@ -45,6 +53,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,10 +96,44 @@ final class ClusterMetadataServiceTest {
         }
     };
 
+    private List<BrokerGroup> routes = List.of();
+    private final Map<String, HostedTopic> topicsOfPeer = new HashMap<>();
+    private final BrokerGroupNetwork peer = new BrokerGroupNetwork() {
+        @Override
+        public CompletableFuture<Report> survey(String address, Survey survey) {
+            return CompletableFuture.completedFuture(new Report(
+                    routes.get(0),
+                    new Confirmation(new ReplicaId(1), 9, 1, List.of()),
+                    survey.directory(),
+                    Optional.of(Map.copyOf(topicsOfPeer))));
+        }
+
+        @Override
+        public CompletableFuture<Map<String, BrokerError>> autoCreate(
+                String address, String user, List<String> topics) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<List<ForwardedBatch.Result>> forward(String address, ForwardedBatch batch) {
+            throw new UnsupportedOperationException();
+        }
+    };
+
     private final ClusterMetadataService service = new ClusterMetadataService(new ClusterMetadataService.Dependencies(
             this::group,
-            () -> Optional.of(groupUuid),
-            "spread"::equals,
+            new BrokerGroupCluster(new BrokerGroupCluster.Dependencies(
+                    this::group,
+                    () -> Optional.of(groupUuid),
+                    () -> routes,
+                    peer,
+                    replica.state,
+                    replica.proposer,
+                    leadership,
+                    leader,
+                    Runnable::run,
+                    timers,
+                    replica.clock)),
             leadership,
             id -> leader,
             replica.topics,
@@ -271,6 +314,15 @@ final class ClusterMetadataServiceTest {
                 .containsExactly("t FORBIDDEN", "new FORBIDDEN", "shop.new TOPIC_NOT_FOUND", "? TOPIC_NOT_FOUND");
         assertThat(use("t")).isFalse();
         assertThat(use("shop.clicks")).isTrue();
+
+        hostOnPeer("shop.remote", true);
+        hostOnPeer("secret", true);
+        var withPeer = ask(new TopicQuery(true, List.of(), List.of(), false));
+        confirm();
+        var remote = ask(new TopicQuery(false, List.of("secret"), List.of(new UUID(2, 1), new UUID(2, 2)), false));
+        confirm();
+        assertThat(topicsOf(withPeer)).containsExactly("shop.clicks 3", "shop.remote 5");
+        assertThat(topicsOf(remote)).containsExactly("secret FORBIDDEN", "shop.remote 5", "? TOPIC_NOT_FOUND");
     }
 
     @Test
@@ -314,17 +366,61 @@ final class ClusterMetadataServiceTest {
         leadership.becomeLeader(6, 1);
         assertThat(service.ensurePinned(CALLER, "t").map(BrokerError::code)).contains(ErrorCode.UNSUPPORTED);
         lead();
+        assertThat(service.ensurePinned(CALLER, "missing")).isEmpty();
         create("spread");
+        hostOnPeer("spread", false);
         assertThat(service.ensurePinned(CALLER, "spread").map(BrokerError::code))
                 .contains(ErrorCode.ILLEGAL_TOPIC);
-        assertThat(service.ensurePinned(CALLER, "missing")).isEmpty();
         assertThat(replica.topics.all()).noneMatch(TopicView::pinned);
+    }
+
+    @Test
+    void pinDecidesBetweenCopiesAndTwoPinsAreRejected() {
+        lead();
+        create("copy");
+        use("t");
+        hostOnPeer("copy", true);
+        hostOnPeer("t", true);
+        var response = ask(false, "copy", "t");
+        confirm();
+
+        assertThat(topicsOf(response)).containsExactly("copy 5", "t ILLEGAL_TOPIC");
+        assertThat(service.ensurePinned(CALLER, "copy").map(BrokerError::code)).contains(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(service.ensurePinned(CALLER, "t").map(BrokerError::code)).contains(ErrorCode.ILLEGAL_TOPIC);
+    }
+
+    @Test
+    void restoredBrokerGroupDoesNotContactTheClusterOfItsBackup() {
+        lead();
+        hostOnPeer("t", false);
+        assertThat(replica.state.directory().directoryOf(groupUuid).listings()).hasSize(2);
+
+        UUID restored = new UUID(3, 3);
+        assertThat(replica.state.directory().directoryOf(restored).listings()).isEmpty();
+        replica.commit(new MergeDirectory(1, restored, BrokerGroupDirectory.EMPTY));
+        assertThat(new DirectoryTable(store).directoryOf(restored).listings()).isEmpty();
+    }
+
+    /** Gives a second broker group the topic, and lets a client use it here. */
+    private void hostOnPeer(String topic, boolean pinned) {
+        replica.commit(new RaiseFeatureLevel(1, Feature.KAFKA_BROKER_GROUPS.level()));
+        routes = List.of(new BrokerGroup(
+                "g2",
+                Optional.of(new UUID(2, 0)),
+                9,
+                Optional.of(1),
+                List.of(new Replica(1, "peer", 1, "peer:2", true)),
+                Optional.empty()));
+        topicsOfPeer.put(topic, new HostedTopic(topicsOfPeer.size() + 1, 5, pinned));
+        var prepared = service.prepareTopics(CALLER, () -> Stream.of(topic), Runnable::run);
+        timers.advance(Duration.ZERO);
+        assertThat(prepared).isCompleted();
     }
 
     private BrokerGroup group() {
         var view = leadership.view();
         List<Replica> replicas = Stream.of(1, 2, 3)
-                .map(id -> new Replica(id, "host", id, "", true))
+                .map(id -> new Replica(id, "host", id, "host:" + id, true))
                 .toList();
         return new BrokerGroup(
                 "g1",

@@ -103,6 +103,8 @@ class AuditEventFormatterTest {
                         "ListChangedSettings",
                         "ConfirmLeader",
                         "AutoCreateTopics",
+                        "SurveyBrokerGroup",
+                        "ForwardOffsets",
                         "NoteChange");
     }
 

@@ -20,6 +20,7 @@ import io.argosy.broker.state.command.ExpirePendingOutcomes;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.MarkLost;
 import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishRecords;
@@ -330,6 +331,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     body.put("consumerGroup", group);
                     yield group;
                 }
+                case MERGE_DIRECTORY ->
+                    MergeDirectory.decode(payload).directory().listings().size() + " broker groups";
                 case STORE_GENERATION -> {
                     StoreGeneration stored = StoreGeneration.decode(payload);
                     yield "group=" + stored.group() + " generation="

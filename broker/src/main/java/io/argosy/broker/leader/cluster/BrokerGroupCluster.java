@@ -1,0 +1,312 @@
+package io.argosy.broker.leader.cluster;
+
+import static io.argosy.broker.state.directory.BrokerGroupDirectory.EMPTY;
+import static io.argosy.broker.state.directory.BrokerGroupDirectory.FIRST_EPOCH;
+import static io.argosy.broker.state.directory.BrokerGroupDirectory.NO_EPOCH;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.metadata.MetadataLeader;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps this broker group's directory up to date, surveys the other broker groups, and responds to them. Thread-safe. */
+public final class BrokerGroupCluster {
+
+    private static final Logger log = LoggerFactory.getLogger(BrokerGroupCluster.class);
+
+    private static final int POLLS_PER_SURVEY = 4;
+
+    /**
+     * @param ownUuid returns the UUID of {@code ownGroup} cheaply
+     * @param routes returns the other broker groups according to a name server, which may be stale or incomplete
+     */
+    public record Dependencies(
+            Supplier<BrokerGroup> ownGroup,
+            Supplier<Optional<UUID>> ownUuid,
+            Supplier<List<BrokerGroup>> routes,
+            BrokerGroupNetwork network,
+            ReplicatedState state,
+            CommandProposer proposer,
+            LeadershipView leadership,
+            MetadataLeader localLeader,
+            Executor workers,
+            MonotonicScheduler timers,
+            InstantSource clock) {}
+
+    private final Dependencies dependencies;
+    private final ReplicatedState state;
+    private final PeerSurveyor surveyor;
+    private long pollCount;
+
+    public BrokerGroupCluster(Dependencies dependencies) {
+        this.dependencies = dependencies;
+        this.state = dependencies.state;
+        this.surveyor = new PeerSurveyor(this, dependencies.network, dependencies.timers);
+        // The operator may stop a removed broker group at once.
+        state.topics().lifecycle().onChange(() -> dependencies.timers.schedule(0, this::maintain));
+    }
+
+    public BrokerGroupNetwork network() {
+        return dependencies.network;
+    }
+
+    public Optional<UUID> ownUuid() {
+        return dependencies.ownUuid.get();
+    }
+
+    public BrokerGroupDirectory stored() {
+        return ownUuid().map(state.directory()::directoryOf).orElse(EMPTY);
+    }
+
+    /** Returns whether this replica has never known another broker group. */
+    public boolean isAlone() {
+        return state.directory().isEmpty()
+                && view().peers().isEmpty()
+                && dependencies.routes.get().isEmpty();
+    }
+
+    /** Returns the result of the latest survey, which can be seconds old. */
+    public ClusterView view() {
+        return surveyor.view();
+    }
+
+    /** Returns a view in which each responsive peer has reported after this call. Never fails. */
+    public CompletableFuture<ClusterView> survey() {
+        return isAlone() ? CompletableFuture.completedFuture(ClusterView.ALONE) : surveyor.survey();
+    }
+
+    /** Like {@link #survey}, but the leader first stores its own listing, so that the peers store it too. */
+    public CompletableFuture<ClusterView> announce() {
+        return store(EMPTY).thenCompose(done -> survey());
+    }
+
+    /** Call it about twice a second, from one thread. */
+    public void poll() {
+        if (isActive() && !isAlone()) {
+            BrokerGroupDirectory stored = stored();
+            if (pollCount++ % POLLS_PER_SURVEY == 0
+                    || stored.coordinator().isEmpty()
+                    || !withLocalKnowledge(stored).equals(stored)) {
+                maintain();
+            }
+        }
+    }
+
+    private boolean isActive() {
+        return state.features().isOn(Feature.KAFKA_BROKER_GROUPS)
+                && dependencies.proposer.fence().closedReason().isEmpty()
+                && ownUuid().isPresent();
+    }
+
+    private void maintain() {
+        if (isActive() && !isAlone()) {
+            var unused = announce()
+                    .thenCompose(view -> publish(withOwnClaim(withoutReplaced(view), view)))
+                    .exceptionally(failure -> {
+                        log.error("cannot update the directory of broker groups", failure);
+                        return false;
+                    });
+        }
+    }
+
+    /** Stores the directory, and sends any change to the peers. Returns a future of whether it is stored. */
+    private CompletableFuture<Boolean> publish(BrokerGroupDirectory directory) {
+        BrokerGroupDirectory before = stored();
+        return store(directory)
+                .thenCompose(done -> stored().equals(before)
+                        ? CompletableFuture.completedFuture(done)
+                        : survey().thenApply(view -> done));
+    }
+
+    /** Removes each unresponsive peer whose name the name servers have given to a responsive one, as after a restore. */
+    private BrokerGroupDirectory withoutReplaced(ClusterView view) {
+        Set<String> names = view.peers().stream()
+                .filter(peer -> peer.responsive() && routeOf(peer.listing()).isPresent())
+                .map(peer -> peer.listing().name())
+                .collect(Collectors.toSet());
+        return view.directory()
+                .merge(removalOf(view.peers().stream()
+                        .filter(peer -> !peer.responsive()
+                                && names.contains(peer.listing().name()))));
+    }
+
+    private static BrokerGroupDirectory removalOf(Stream<Peer> peers) {
+        return new BrokerGroupDirectory(
+                peers.map(peer -> peer.listing().asRemoved()).toList());
+    }
+
+    /** Competing claims are safe, but each change of the coordinator makes all consumers join again. */
+    private BrokerGroupDirectory withOwnClaim(BrokerGroupDirectory directory, ClusterView view) {
+        Listing own = ownUuid().flatMap(directory::find).orElse(null);
+        if (own == null || own.removed()) {
+            return directory;
+        }
+        // The upper half of an epoch counts the operator's choices of a home group, so the latest choice wins.
+        long chosenEpoch = state.settings()
+                .current()
+                .map(ReplaceClusterSettings::version)
+                .filter(version -> version.epoch() > 1 && version.ownerGroup().equals(own.name()))
+                .map(version -> (long) version.epoch() << Integer.SIZE)
+                .orElse(NO_EPOCH);
+        if (chosenEpoch > directory.highestEpoch()) {
+            return directory.with(own.withEpoch(chosenEpoch));
+        }
+        // Before the first claim, an unresponsive peer may be the one that has the members.
+        boolean vacant = directory.coordinator().isEmpty()
+                && (directory.highestEpoch() != NO_EPOCH || view.unavailable().isEmpty());
+        boolean first = view.peers().stream()
+                .noneMatch(peer -> peer.responsive() && peer.listing().name().compareTo(own.name()) < 0);
+        return vacant && first
+                ? directory.with(own.withEpoch(Math.max(FIRST_EPOCH, directory.highestEpoch()) + 1))
+                : directory;
+    }
+
+    /** Returns a future of whether the log now has the directory and this broker group's own listing. Never fails. */
+    private CompletableFuture<Boolean> store(BrokerGroupDirectory directory) {
+        if (!isActive() || !dependencies.leadership.view().isLeader()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        UUID uuid = ownUuid().orElseThrow();
+        BrokerGroupDirectory wanted =
+                withOwnListing(uuid, withLocalKnowledge(view().directory().merge(directory)));
+        if (wanted.equals(stored())) {
+            return CompletableFuture.completedFuture(true);
+        }
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        dependencies.proposer.propose(
+                new MergeDirectory(dependencies.clock.millis(), uuid, wanted),
+                outcome -> done.complete(outcome.isDone()));
+        return done;
+    }
+
+    /** A broker group corrects its own listing, so one that was forgotten by mistake joins again. */
+    private BrokerGroupDirectory withOwnListing(UUID uuid, BrokerGroupDirectory directory) {
+        BrokerGroup group = dependencies.ownGroup.get();
+        boolean removed = state.topics().brokerGroupStage() == BrokerGroupStage.GONE;
+        List<String> addresses = adminAddresses(group);
+        long version = directory
+                .find(uuid)
+                .map(listed -> listed.version()
+                        + (listed.removed() == removed
+                                        && listed.adminAddresses().equals(addresses)
+                                ? 0
+                                : 1))
+                .orElse(0L);
+        // Running consumers keep their coordinator when the second broker group is added.
+        long epoch = state.directory().isEmpty() && state.consumerGroups().hasGenerations() ? FIRST_EPOCH : NO_EPOCH;
+        return directory.with(new Listing(uuid, group.name(), Math.max(1, version), removed, epoch, addresses));
+    }
+
+    /** Adds the stored directory, and the broker groups that only a name server has reported. */
+    BrokerGroupDirectory withLocalKnowledge(BrokerGroupDirectory directory) {
+        List<Listing> routed = dependencies.routes.get().stream()
+                .flatMap(group -> group.groupUuid().stream()
+                        .map(uuid -> new Listing(uuid, group.name(), 0, false, NO_EPOCH, adminAddresses(group))))
+                .toList();
+        return directory.merge(stored()).merge(new BrokerGroupDirectory(routed));
+    }
+
+    boolean isPeer(Listing listing) {
+        return !listing.removed() && !ownUuid().equals(Optional.of(listing.uuid()));
+    }
+
+    Stream<String> addressesOf(Listing listing) {
+        return Stream.concat(
+                        routeOf(listing).stream().flatMap(group -> adminAddresses(group).stream()),
+                        listing.adminAddresses().stream())
+                .distinct();
+    }
+
+    private Optional<BrokerGroup> routeOf(Listing listing) {
+        return dependencies.routes.get().stream()
+                .filter(group -> group.groupUuid().equals(Optional.of(listing.uuid())))
+                .findFirst();
+    }
+
+    private static List<String> adminAddresses(BrokerGroup group) {
+        return group.replicas().stream().map(Replica::adminAddress).toList();
+    }
+
+    /** Responds to another broker group. The future fails unless this replica leads the addressed broker group. */
+    public CompletableFuture<Report> report(Survey survey) {
+        if (!isActive()
+                || !dependencies.leadership.view().isLeader()
+                || !ownUuid().equals(Optional.of(survey.target()))) {
+            return CompletableFuture.failedFuture(
+                    BrokerError.retryLater("this replica does not serve the addressed broker group"));
+        }
+        return store(survey.directory()).thenCompose(done -> {
+            // The topics must include all that were created before the caller was stored.
+            BrokerGroupDirectory directory = stored();
+            return dependencies
+                    .localLeader
+                    .confirm()
+                    .thenApplyAsync(
+                            confirmation -> new Report(
+                                    dependencies.ownGroup.get(),
+                                    confirmation,
+                                    directory,
+                                    confirmation.term() == survey.knownTerm()
+                                                    && confirmation.topicsVersion() == survey.knownTopicsVersion()
+                                            ? Optional.empty()
+                                            : Optional.of(state.topics().all().stream()
+                                                    .collect(Collectors.toMap(
+                                                            TopicView::name,
+                                                            HostedTopic::of,
+                                                            (older, newer) -> newer)))),
+                            dependencies.workers);
+        });
+    }
+
+    /** Removes a lost broker group from the directory. Returns a future of the reason if that is rejected. */
+    public CompletableFuture<Optional<String>> forget(String name) {
+        return survey().thenCompose(view -> {
+            List<Listing> named = view.directory().listings().stream()
+                    .filter(listing -> listing.name().equals(name))
+                    .toList();
+            if (named.isEmpty()) {
+                return CompletableFuture.completedFuture(Optional.of("there is no other broker group named " + name));
+            }
+            BrokerGroupDirectory removal = removalOf(view.peers().stream()
+                    .filter(peer -> named.contains(peer.listing())
+                            && !peer.responsive()
+                            && routeOf(peer.listing())
+                                    .filter(BrokerGroup::available)
+                                    .isEmpty()));
+            if (removal.equals(EMPTY) && !named.stream().allMatch(Listing::removed)) {
+                return CompletableFuture.completedFuture(Optional.of("broker group " + name
+                        + " is running; to remove it, first run: argosy broker-group drain " + name));
+            }
+            return publish(removal)
+                    .thenApply(
+                            done -> done ? Optional.empty() : Optional.of("the log accepts no entries now; try again"));
+        });
+    }
+}

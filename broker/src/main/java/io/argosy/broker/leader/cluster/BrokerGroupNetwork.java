@@ -1,0 +1,42 @@
+package io.argosy.broker.leader.cluster;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Calls the admin ports of other broker groups. A future fails within seconds unless the addressed leader responds. */
+public interface BrokerGroupNetwork {
+
+    CompletableFuture<Report> survey(String address, Survey survey);
+
+    /** Returns a future of the rejections by topic. */
+    CompletableFuture<Map<String, BrokerError>> autoCreate(String address, String user, List<String> topics);
+
+    /** Returns a future of one result for each operation. */
+    CompletableFuture<List<ForwardedBatch.Result>> forward(String address, ForwardedBatch batch);
+
+    /** The caller has the topics of {@code knownTerm} and {@code knownTopicsVersion}. */
+    record Survey(UUID target, BrokerGroupDirectory directory, long knownTerm, long knownTopicsVersion) {}
+
+    /** @param topics by name; empty if the caller has them */
+    record Report(
+            BrokerGroup group,
+            Confirmation confirmation,
+            BrokerGroupDirectory directory,
+            Optional<Map<String, HostedTopic>> topics) {}
+
+    /** A topic in one broker group. */
+    record HostedTopic(int topicId, int queueCount, boolean pinned) {
+
+        public static HostedTopic of(TopicView topic) {
+            return new HostedTopic(topic.topicId(), topic.queueCount(), topic.pinned());
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package io.argosy.broker.leader.cluster;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.wire.access.AuthenticationResult;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Requests that the coordinator of Kafka consumer groups sends to the broker group that hosts their topics.
+ *
+ * @param hostTerm the only Raft term in which the host may execute the batch
+ */
+public record ForwardedBatch(Stamp stamp, UUID host, long hostTerm, List<Operation> operations) {
+
+    /** The position of a batch among all batches: the coordinator's epoch, its Raft term, and a counter. */
+    public record Stamp(UUID coordinator, long epoch, long term, long sequence) {
+
+        /** Orders epochs as the directory does. */
+        public static final Comparator<Stamp> BY_SENDER = Comparator.comparingLong(Stamp::epoch)
+                .thenComparing(Stamp::coordinator)
+                .thenComparingLong(Stamp::term);
+
+        public boolean isAfter(Stamp other) {
+            return BY_SENDER.thenComparingLong(Stamp::sequence).compare(this, other) > 0;
+        }
+    }
+
+    /** The kinds of {@link Operation}. Their names are sent between brokers. */
+    public enum Kind {
+        /** Checks that Kafka consumers may subscribe to the topics of the queues. */
+        ADMIT,
+        COMMIT,
+        LOOK_UP,
+        LOOK_UP_ALL,
+        /** Replaces the host's copy of the members that subscribe to its topics. */
+        SET_MEMBERS;
+
+        public boolean isLookup() {
+            return this == LOOK_UP || this == LOOK_UP_ALL;
+        }
+    }
+
+    /** @param queues their offsets matter only in a commit */
+    public record Operation(
+            Kind kind,
+            ForwardedCaller caller,
+            String group,
+            Map<QueueName, CommittedOffset> queues,
+            GroupGeneration members) {}
+
+    /** The client whose permissions and quotas apply. The user is empty for an anonymous client. */
+    public record ForwardedCaller(String user, String clientId, String address) implements Caller {
+
+        public static ForwardedCaller of(Caller caller) {
+            return new ForwardedCaller(caller.identity().user(), caller.clientId(), caller.address());
+        }
+
+        @Override
+        public AuthenticationResult identity() {
+            return user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(user, "");
+        }
+    }
+
+    /**
+     * @param errors in a lookup, one queue stands for its whole topic
+     * @param rejection the error of the whole operation
+     * @param conflict explains that the consumer group reads a topic with another protocol
+     */
+    public record Result(
+            Map<QueueName, CommittedOffset> offsets,
+            Map<QueueName, BrokerError> errors,
+            Optional<BrokerError> rejection,
+            Optional<String> conflict) {
+
+        public static final Result EMPTY = of(Map.of(), Map.of());
+
+        public static Result of(Map<QueueName, CommittedOffset> offsets, Map<QueueName, BrokerError> errors) {
+            return new Result(offsets, errors, Optional.empty(), Optional.empty());
+        }
+
+        public static Result rejected(BrokerError error) {
+            return new Result(Map.of(), Map.of(), Optional.of(error), Optional.empty());
+        }
+    }
+}

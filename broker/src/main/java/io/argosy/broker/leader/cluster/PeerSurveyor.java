@@ -1,0 +1,173 @@
+package io.argosy.broker.leader.cluster;
+
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
+import io.argosy.broker.leader.cluster.ClusterView.Peer;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the leaders of the other broker groups for their reports, and then the broker groups that those name. Requests share
+ * calls, of which one per broker group runs at a time. After one request has waited in vain for a broker group, no other
+ * waits for it until it responds again. The state belongs to the timer thread.
+ */
+final class PeerSurveyor {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerSurveyor.class);
+
+    /** Covers an election. */
+    private static final Duration WAIT_MAX = Duration.ofMillis(2500);
+
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+    private record Request(long number, CompletableFuture<ClusterView> result, MonotonicScheduler.Handle timeout) {}
+
+    private final BrokerGroupCluster cluster;
+    private final BrokerGroupNetwork network;
+    private final MonotonicScheduler timers;
+    private final Map<UUID, Link> links = new TreeMap<>();
+    private final Deque<Request> waiting = new ArrayDeque<>();
+    private BrokerGroupDirectory known = BrokerGroupDirectory.EMPTY;
+    private long requestCount;
+    private volatile ClusterView view = ClusterView.ALONE;
+
+    PeerSurveyor(BrokerGroupCluster cluster, BrokerGroupNetwork network, MonotonicScheduler timers) {
+        this.cluster = cluster;
+        this.network = network;
+        this.timers = timers;
+    }
+
+    ClusterView view() {
+        return view;
+    }
+
+    CompletableFuture<ClusterView> survey() {
+        CompletableFuture<ClusterView> result = new CompletableFuture<>();
+        timers.schedule(0, () -> {
+            long number = ++requestCount;
+            waiting.add(new Request(number, result, timers.schedule(WAIT_MAX.toNanos(), () -> stopWaiting(number))));
+            advance();
+        });
+        return result;
+    }
+
+    private void stopWaiting(long request) {
+        links.values().stream().filter(link -> link.delays(request)).forEach(link -> {
+            link.unresponsive = true;
+            log.info(
+                    "Kafka clients cannot use new topics, because {} reason={}",
+                    link.toPeer().unavailable().text(),
+                    link.lastFailure);
+        });
+        advance();
+    }
+
+    private void advance() {
+        known = cluster.withLocalKnowledge(known);
+        for (Listing listing : known.listings()) {
+            if (cluster.isPeer(listing)) {
+                links.computeIfAbsent(listing.uuid(), Link::new).callIfDue();
+            } else {
+                links.remove(listing.uuid());
+            }
+        }
+        view = new ClusterView(known, links.values().stream().map(Link::toPeer).toList());
+        while (!waiting.isEmpty()
+                && links.values().stream().noneMatch(link -> link.delays(waiting.getFirst().number))) {
+            Request request = waiting.removeFirst();
+            request.timeout.cancel();
+            request.result.complete(view);
+        }
+    }
+
+    private final class Link {
+
+        private final UUID uuid;
+        private Optional<Report> report = Optional.empty();
+        private Map<String, HostedTopic> topics = Map.of();
+        private String leaderAddress = "";
+        private String lastFailure = "";
+        private boolean calling;
+        private boolean unresponsive;
+
+        /** The number of requests that had arrived when the latest call began. */
+        private long attempted;
+
+        /** The same for the latest successful call. */
+        private long confirmed;
+
+        Link(UUID uuid) {
+            this.uuid = uuid;
+        }
+
+        Peer toPeer() {
+            return new Peer(
+                    known.find(uuid).orElseThrow(), report.isPresent() && !unresponsive, leaderAddress, report, topics);
+        }
+
+        boolean delays(long request) {
+            return !unresponsive && confirmed < request;
+        }
+
+        void callIfDue() {
+            if (!calling && (attempted < requestCount || (!waiting.isEmpty() && delays(requestCount)))) {
+                calling = true;
+                call(cluster.addressesOf(known.find(uuid).orElseThrow())
+                        .sorted(Comparator.comparing(address -> !address.equals(leaderAddress)))
+                        .iterator());
+            }
+        }
+
+        private void call(Iterator<String> addresses) {
+            attempted = requestCount;
+            if (!addresses.hasNext()) {
+                timers.schedule(RETRY_DELAY.toNanos(), this::endCall);
+                return;
+            }
+            String address = addresses.next();
+            Survey survey = new Survey(
+                    uuid,
+                    cluster.stored(),
+                    report.map(last -> last.confirmation().term()).orElse(0L),
+                    report.map(last -> last.confirmation().topicsVersion()).orElse(0L));
+            var unused = network.survey(address, survey)
+                    .whenComplete((response, failure) -> timers.schedule(0, () -> {
+                        if (failure == null) {
+                            accept(address, response);
+                        } else {
+                            lastFailure = address + ": " + failure.getMessage();
+                            call(addresses);
+                        }
+                    }));
+        }
+
+        private void accept(String address, Report response) {
+            leaderAddress = address;
+            report = Optional.of(response);
+            topics = response.topics().orElse(topics);
+            known = known.merge(response.directory());
+            confirmed = attempted;
+            unresponsive = false;
+            endCall();
+        }
+
+        private void endCall() {
+            calling = false;
+            advance();
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
+import io.argosy.broker.leader.cluster.ForwardedBatch;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.AutoCreateTopicsRequest;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerChannels;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Implements {@link BrokerGroupNetwork} with the requests that {@link BrokerGroupRpcHandler} serves. Thread-safe. */
+public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoCloseable {
+
+    /** Shorter than any session, because a consumer's heartbeats wait behind its commit. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** A list of topics is smaller than a registration with a name server, which has this limit. */
+    private static final int RESPONSE_BYTES_MAX = 64 << 20;
+
+    private final PeerChannels channels;
+
+    public BrokerGroupRpcClient(PeerProver prover) {
+        channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
+    }
+
+    @Override
+    public CompletableFuture<Report> survey(String address, Survey survey) {
+        return send(
+                        address,
+                        AdminGrpc.getSurveyBrokerGroupMethod(),
+                        BrokerGroupRpcCodec.encode(survey),
+                        response -> response.getStatus())
+                .thenApply(BrokerGroupRpcCodec::decode);
+    }
+
+    @Override
+    public CompletableFuture<Map<String, BrokerError>> autoCreate(String address, String user, List<String> topics) {
+        var request = AutoCreateTopicsRequest.newBuilder()
+                .setUser(user)
+                .addAllTopics(topics)
+                .build();
+        return send(address, AdminGrpc.getAutoCreateTopicsMethod(), request, response -> response.getStatus())
+                .thenApply(RemoteMetadataLeader::rejectionsOf);
+    }
+
+    @Override
+    public CompletableFuture<List<ForwardedBatch.Result>> forward(String address, ForwardedBatch batch) {
+        return send(
+                        address,
+                        AdminGrpc.getForwardOffsetsMethod(),
+                        BrokerGroupRpcCodec.encode(batch),
+                        response -> response.getStatus())
+                .thenApply(BrokerGroupRpcCodec::decode);
+    }
+
+    /** A malformed address fails the future too. */
+    private <Q, A> CompletableFuture<A> send(
+            String address, MethodDescriptor<Q, A> method, Q request, Function<A, AdminStatus> statusOf) {
+        return CompletableFuture.completedFuture(address)
+                .thenCompose(text -> channels.call(HostPort.parse(text).unresolved(), method, request, TIMEOUT))
+                .thenApply(response -> {
+                    AdminStatus status = statusOf.apply(response);
+                    if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
+                        throw new BrokerError(ErrorCode.HA_NOT_AVAILABLE, status.getMessage());
+                    }
+                    return response;
+                });
+    }
+
+    @Override
+    public void close() {
+        channels.close();
+    }
+}

@@ -1,0 +1,225 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.HostedTopic;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Report;
+import io.argosy.broker.leader.cluster.BrokerGroupNetwork.Survey;
+import io.argosy.broker.leader.cluster.ForwardedBatch;
+import io.argosy.broker.leader.cluster.ForwardedBatch.ForwardedCaller;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Operation;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Result;
+import io.argosy.broker.leader.cluster.ForwardedBatch.Stamp;
+import io.argosy.broker.leader.metadata.MetadataLeader.Confirmation;
+import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.proto.v1.ForwardOffsetsRequest;
+import io.argosy.proto.v1.ForwardOffsetsResponse;
+import io.argosy.proto.v1.ForwardedError;
+import io.argosy.proto.v1.ForwardedQueue;
+import io.argosy.proto.v1.GroupRoutes;
+import io.argosy.proto.v1.RoutedReplica;
+import io.argosy.proto.v1.SurveyBrokerGroupRequest;
+import io.argosy.proto.v1.SurveyBrokerGroupResponse;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** Converts the requests and responses between broker groups to and from protobuf. */
+final class BrokerGroupRpcCodec {
+
+    private BrokerGroupRpcCodec() {}
+
+    static SurveyBrokerGroupRequest encode(Survey survey) {
+        return SurveyBrokerGroupRequest.newBuilder()
+                .setDirectory(ByteString.copyFrom(new MergeDirectory(0, survey.target(), survey.directory()).encode()))
+                .setKnownTerm(survey.knownTerm())
+                .setKnownTopicsVersion(survey.knownTopicsVersion())
+                .build();
+    }
+
+    static SurveyBrokerGroupResponse encode(Report report) {
+        BrokerGroup group = report.group();
+        Confirmation confirmation = report.confirmation();
+        var response = SurveyBrokerGroupResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setDirectory(ByteString.copyFrom(
+                        new MergeDirectory(0, group.groupUuid().orElseThrow(), report.directory()).encode()))
+                .addAllOfflineReplicaIds(confirmation.offlineReplicaIds());
+        GroupRoutes.Builder routes = response.getGroupBuilder()
+                .setName(group.name())
+                .setTerm(confirmation.term())
+                .setLeaderId(confirmation.leader().value())
+                .setTopicsVersion(confirmation.topicsVersion())
+                .setSameTopics(report.topics().isEmpty())
+                .setLeaving(group.draining());
+        group.autoCreatedTopicQueueCount()
+                .ifPresent(
+                        count -> routes.getAutoCreateBuilder().setEnabled(true).setQueueCount(count));
+        group.replicas()
+                .forEach(replica -> routes.addReplicasBuilder()
+                        .getAddressBuilder()
+                        .setReplicaId(replica.id())
+                        .setClientHost(replica.clientHost())
+                        .setClientPort(replica.clientPort()));
+        report.topics()
+                .orElse(Map.of())
+                .forEach((name, topic) -> response.addTopicsBuilder()
+                        .setName(name)
+                        .setTopicId(topic.topicId())
+                        .setQueueCount(topic.queueCount())
+                        .setPinned(topic.pinned()));
+        return response.build();
+    }
+
+    static ForwardOffsetsRequest encode(ForwardedBatch batch) {
+        Stamp stamp = batch.stamp();
+        var request = ForwardOffsetsRequest.newBuilder()
+                .setCoordinatorUuid(stamp.coordinator().toString())
+                .setEpoch(stamp.epoch())
+                .setTerm(stamp.term())
+                .setSequence(stamp.sequence())
+                .setHostUuid(batch.host().toString())
+                .setHostTerm(batch.hostTerm());
+        for (Operation operation : batch.operations()) {
+            request.addOperationsBuilder()
+                    .setKind(operation.kind().name())
+                    .setUser(operation.caller().user())
+                    .setClientId(operation.caller().clientId())
+                    .setAddress(operation.caller().address())
+                    .setGroup(ByteString.copyFrom(
+                            new StoreGeneration(0, 0, operation.group(), operation.members()).encode()))
+                    .addAllQueues(encodeOffsets(operation.queues()));
+        }
+        return request.build();
+    }
+
+    static ForwardOffsetsResponse encode(List<Result> results) {
+        var response = ForwardOffsetsResponse.newBuilder().setStatus(AdminResponses.OK);
+        for (Result result : results) {
+            var encoded = response.addResultsBuilder().addAllOffsets(encodeOffsets(result.offsets()));
+            result.errors()
+                    .forEach((queue, error) ->
+                            encoded.addErrors(encodeQueue(queue).setError(encodeError(error))));
+            result.rejection().ifPresent(error -> encoded.setRejection(encodeError(error)));
+            result.conflict().ifPresent(encoded::setConflict);
+        }
+        return response.build();
+    }
+
+    private static List<ForwardedQueue> encodeOffsets(Map<QueueName, CommittedOffset> offsets) {
+        return offsets.entrySet().stream()
+                .map(entry -> encodeQueue(entry.getKey())
+                        .setOffset(entry.getValue().offset())
+                        .setMetadata(entry.getValue().metadata())
+                        .build())
+                .toList();
+    }
+
+    private static ForwardedQueue.Builder encodeQueue(QueueName queue) {
+        return ForwardedQueue.newBuilder().setTopic(queue.topic()).setQueueId(queue.queueId());
+    }
+
+    private static ForwardedError.Builder encodeError(BrokerError error) {
+        return ForwardedError.newBuilder()
+                .setCode(error.retriableIfFenced().code().name())
+                .setMessage(error.text());
+    }
+
+    static Survey decode(SurveyBrokerGroupRequest request) {
+        MergeDirectory command = MergeDirectory.decode(request.getDirectory().asReadOnlyByteBuffer());
+        return new Survey(
+                command.owner(), command.directory(), request.getKnownTerm(), request.getKnownTopicsVersion());
+    }
+
+    static Report decode(SurveyBrokerGroupResponse response) {
+        MergeDirectory command = MergeDirectory.decode(response.getDirectory().asReadOnlyByteBuffer());
+        GroupRoutes routes = response.getGroup();
+        List<Replica> replicas = routes.getReplicasList().stream()
+                .map(RoutedReplica::getAddress)
+                .map(address ->
+                        new Replica(address.getReplicaId(), address.getClientHost(), address.getClientPort(), "", true))
+                .toList();
+        Map<String, HostedTopic> topics = new HashMap<>();
+        response.getTopicsList()
+                .forEach(topic -> topics.put(
+                        topic.getName(),
+                        new HostedTopic(topic.getTopicId(), topic.getQueueCount(), topic.getPinned())));
+        return new Report(
+                new BrokerGroup(
+                        routes.getName(),
+                        Optional.of(command.owner()),
+                        routes.getTerm(),
+                        Optional.of(routes.getLeaderId()),
+                        replicas,
+                        routes.getAutoCreate().getEnabled()
+                                ? Optional.of(routes.getAutoCreate().getQueueCount())
+                                : Optional.empty(),
+                        routes.getLeaving()),
+                new Confirmation(
+                        new ReplicaId(routes.getLeaderId()),
+                        routes.getTerm(),
+                        routes.getTopicsVersion(),
+                        response.getOfflineReplicaIdsList()),
+                command.directory(),
+                routes.getSameTopics() ? Optional.empty() : Optional.of(topics));
+    }
+
+    static ForwardedBatch decode(ForwardOffsetsRequest request) {
+        return new ForwardedBatch(
+                new Stamp(
+                        UUID.fromString(request.getCoordinatorUuid()),
+                        request.getEpoch(),
+                        request.getTerm(),
+                        request.getSequence()),
+                UUID.fromString(request.getHostUuid()),
+                request.getHostTerm(),
+                request.getOperationsList().stream()
+                        .map(BrokerGroupRpcCodec::decodeOperation)
+                        .toList());
+    }
+
+    static List<Result> decode(ForwardOffsetsResponse response) {
+        return response.getResultsList().stream()
+                .map(result -> new Result(
+                        decodeOffsets(result.getOffsetsList()),
+                        byQueue(result.getErrorsList(), queue -> decodeError(queue.getError())),
+                        result.hasRejection() ? Optional.of(decodeError(result.getRejection())) : Optional.empty(),
+                        Optional.of(result.getConflict()).filter(text -> !text.isEmpty())))
+                .toList();
+    }
+
+    private static Operation decodeOperation(ForwardOffsetsRequest.Operation operation) {
+        StoreGeneration group = StoreGeneration.decode(operation.getGroup().asReadOnlyByteBuffer());
+        return new Operation(
+                ForwardedBatch.Kind.valueOf(operation.getKind()),
+                new ForwardedCaller(operation.getUser(), operation.getClientId(), operation.getAddress()),
+                group.group(),
+                decodeOffsets(operation.getQueuesList()),
+                group.generation());
+    }
+
+    private static Map<QueueName, CommittedOffset> decodeOffsets(List<ForwardedQueue> queues) {
+        return byQueue(queues, queue -> new CommittedOffset(queue.getOffset(), queue.getMetadata()));
+    }
+
+    private static <V> Map<QueueName, V> byQueue(List<ForwardedQueue> queues, Function<ForwardedQueue, V> value) {
+        Map<QueueName, V> values = new LinkedHashMap<>();
+        queues.forEach(queue -> values.put(new QueueName(queue.getTopic(), queue.getQueueId()), value.apply(queue)));
+        return values;
+    }
+
+    private static BrokerError decodeError(ForwardedError error) {
+        return new BrokerError(ErrorCode.valueOf(error.getCode()), error.getMessage());
+    }
+}

@@ -1,0 +1,75 @@
+package io.argosy.broker.state.directory;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * This broker group's copy of the directory. It is stored in {@link Family#META} under {@code directory}, as a
+ * {@link MergeDirectory} command. The applier thread writes; any thread may read.
+ */
+public final class DirectoryTable implements CommandApplier {
+
+    private static final byte[] ROW_KEY = "directory".getBytes(StandardCharsets.US_ASCII);
+
+    private volatile Optional<MergeDirectory> stored = Optional.empty();
+    private boolean changed;
+
+    public DirectoryTable(StateStore store) {
+        reload(store);
+    }
+
+    /** Returns whether the broker group has never known another. */
+    public boolean isEmpty() {
+        return stored.isEmpty();
+    }
+
+    /** A restored broker group has a new UUID. It ignores the restored directory, which may describe another cluster. */
+    public BrokerGroupDirectory directoryOf(UUID owner) {
+        return stored.filter(row -> row.owner().equals(owner))
+                .map(MergeDirectory::directory)
+                .orElse(BrokerGroupDirectory.EMPTY);
+    }
+
+    /** Returns the epoch in which this broker group coordinates Kafka consumer groups, or {@code NO_EPOCH}. */
+    public long ownCoordinatorEpoch() {
+        return stored.map(row -> row.directory().coordinatorEpochOf(row.owner()))
+                .orElse(BrokerGroupDirectory.FIRST_EPOCH);
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.MERGE_DIRECTORY);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        stored = store.get(Family.META, ROW_KEY).map(bytes -> MergeDirectory.decode(ByteBuffer.wrap(bytes)));
+        changed = false;
+    }
+
+    @Override
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        MergeDirectory command = MergeDirectory.decode(payload);
+        stored = Optional.of(new MergeDirectory(
+                entryTimeMillis, command.owner(), directoryOf(command.owner()).merge(command.directory())));
+        changed = true;
+        return NO_RESULT;
+    }
+
+    @Override
+    public void writeChanges(StateStore.Batch batch) {
+        if (changed) {
+            changed = false;
+            batch.put(Family.META, ROW_KEY, stored.orElseThrow().encode().array());
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.argosy.broker.simulation.cluster;
+
+import static io.argosy.broker.simulation.cluster.SimulatedConsumer.CALLER;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
+import io.argosy.server.session.ClientActivityListener.TopicSubscription;
+import io.argosy.server.session.ClientKind;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Broker group "m" has a running consumer when "a" is added, which hosts the topic "remote". */
+final class ForwardedOffsetsTest {
+
+    private final SimulatedCluster world = new SimulatedCluster(1, PlantedFault.NONE);
+    private final SimulatedLeader first = world.start("m");
+    private final SimulatedLeader added = world.start("a");
+    private final SimulatedConsumer local = new SimulatedConsumer("local", first);
+    private final SimulatedConsumer remote = new SimulatedConsumer("remote", first);
+
+    @BeforeEach
+    void addBrokerGroup() {
+        first.create("local");
+        world.await(local.start());
+        world.refreshRoutes(added);
+        added.create("remote");
+        world.await(added.metadata.prepareTopics(CALLER, () -> Stream.of("remote"), added.loop));
+        world.await(first.metadata.prepareTopics(CALLER, () -> Stream.of("local"), first.loop));
+        world.run(3000);
+    }
+
+    @Test
+    void brokerGroupWithALowerNameLeavesTheCoordinatorAndItsMembers() {
+        assertThat(coordinatorSeenBy(added)).contains("m");
+        assertThat(world.await(local.commit(1, ""))).isEmpty();
+        assertThatThrownBy(() -> world.await(new SimulatedConsumer("local", added).start()))
+                .hasMessageContaining("not the coordinator");
+    }
+
+    @Test
+    void coordinatorThatReturnsHasNoneOfItsFormerMembers() {
+        world.moveHome(added, 2);
+        world.run(3000);
+        assertThat(coordinatorSeenBy(first)).contains("a");
+        world.moveHome(first, 3);
+        world.run(3000);
+
+        assertThat(coordinatorSeenBy(added)).contains("m");
+        assertThatThrownBy(() -> world.await(local.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
+    }
+
+    @Test
+    void removedCoordinatorIsReplacedAlthoughTheRoutesStillListIt() {
+        first.propose(new SetBrokerGroupStage(1, BrokerGroupStage.LEAVING, 0));
+        first.propose(new SetBrokerGroupStage(
+                1, BrokerGroupStage.GONE, first.replica.raft.status().appliedIndex()));
+        world.run(200);
+        world.stop("m");
+        world.run(1000);
+
+        assertThat(coordinatorSeenBy(added)).contains("a");
+    }
+
+    @Test
+    void restoredBrokerGroupReplacesItsPredecessor() {
+        world.stop("m");
+        world.start("m");
+        world.running.forEach(world::refreshRoutes);
+        world.run(8000);
+
+        assertThat(world.running)
+                .allMatch(leader -> leader.cluster.view().unavailable().isEmpty());
+        assertThat(coordinatorSeenBy(added)).contains("a");
+    }
+
+    @Test
+    void onlyAnUnresponsiveBrokerGroupIsForgottenAndItCanReturn() {
+        assertThat(world.await(first.cluster.forget("a")).orElseThrow()).contains("is running");
+        assertThat(world.await(first.cluster.forget("typo"))).isPresent();
+        world.isolated.add("a");
+        assertThat(world.await(first.cluster.forget("a"))).isEmpty();
+        assertThat(first.cluster.view().peers()).isEmpty();
+
+        world.isolated.clear();
+        world.run(8000);
+        assertThat(first.cluster.view().peers()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void coordinatorAndHostBothCheckTheCallersPermissions(boolean atHost) {
+        world.await(remote.start());
+        assertThat(world.await(remote.commit(5, ""))).isEmpty();
+        assertThat(world.await(remote.lookUp(Optional.empty()))).isEqualTo(5);
+        (atHost ? added : first).authorizer = (caller, action, resource, name) ->
+                !caller.identity().user().equals("shop") || !resource.name().equals("TOPIC");
+
+        assertThat(world.await(remote.commit(6, ""))).contains(ErrorCode.FORBIDDEN);
+        assertThat(world.await(remote.lookUp(Optional.empty()))).isZero();
+        assertThatThrownBy(() -> world.await(remote.lookUp(Optional.of(Set.of(remote.queue)))))
+                .hasMessageContaining("lacks the permission");
+    }
+
+    @Test
+    void unavailableHostIsAnErrorOfItsOwnQueuesAndNeverAMissingOffset() {
+        world.await(remote.start());
+        world.isolated.add("a");
+
+        assertThat(world.await(remote.commit(1, ""))).contains(ErrorCode.HA_NOT_AVAILABLE);
+        assertThat(world.await(remote.commit(1, "x".repeat(4097)))).contains(ErrorCode.PAYLOAD_TOO_LARGE);
+        assertThatThrownBy(() -> world.await(remote.lookUp(Optional.empty())))
+                .hasMessageContaining("broker-group forget a");
+        assertThat(world.await(local.commit(1, ""))).isEmpty();
+        assertThat(world.await(local.lookUp(Optional.of(Set.of(local.queue))))).isOne();
+    }
+
+    @Test
+    void hostProtectsUnreadMessagesAndLearnsTheMembersAgainAfterAFailover() {
+        world.await(remote.start());
+        assertThat(added.replica.groupTable.hasProgress("remote", 1)).isTrue();
+        SimulatedLeader next = world.start("a");
+        world.run(8000);
+
+        assertThat(next.coordinator.isInUse("remote")).isTrue();
+        assertThat(next.coordinator.isConsuming("remote", "remote")).isTrue();
+        assertThat(first.coordinator.assignments("remote")).isEmpty();
+    }
+
+    @Test
+    void consumersOfAnotherProtocolAtTheHostKeepTheirTopic() {
+        added.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
+        added.clients.onSubscriptions("push", List.of(new TopicSubscription("remote", false, "*")));
+
+        assertThatThrownBy(() -> world.await(remote.start())).hasMessageContaining("RocketMQ or Argosy consumers");
+        assertThatThrownBy(() -> world.await(remote.commit(1, "")))
+                .hasMessageContaining("RocketMQ or Argosy consumers");
+    }
+
+    private Optional<String> coordinatorSeenBy(SimulatedLeader leader) {
+        return world.await(leader.metadata.describeCluster()).coordinator().map(node -> node.host());
+    }
+}

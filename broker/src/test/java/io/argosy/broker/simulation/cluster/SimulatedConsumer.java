@@ -1,0 +1,126 @@
+package io.argosy.broker.simulation.cluster;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupCompletion;
+import io.argosy.broker.api.GroupCoordinatorApi.JoinRequest;
+import io.argosy.broker.api.GroupCoordinatorApi.JoinResult;
+import io.argosy.broker.api.GroupCoordinatorApi.MemberName;
+import io.argosy.broker.api.GroupCoordinatorApi.Membership;
+import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupCoordinatorApi.SyncRequest;
+import io.argosy.broker.api.GroupCoordinatorApi.SyncResult;
+import io.argosy.broker.api.GroupError;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupGeneration.Protocol;
+import io.argosy.wire.access.AuthenticationResult;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+
+/** A static member of the consumer group that is named after its topic. Each new instance removes the previous one. */
+final class SimulatedConsumer {
+
+    static final CallContext CALLER =
+            new CallContext("c", new AuthenticationResult("shop", ""), "host:1", "", "", "", "", 0, 0);
+
+    final String topic;
+    final QueueName queue;
+    SimulatedLeader coordinator;
+    private Membership membership;
+
+    SimulatedConsumer(String topic, SimulatedLeader coordinator) {
+        this.topic = topic;
+        this.queue = new QueueName(topic, 0);
+        this.coordinator = coordinator;
+        this.membership = new Membership(topic, new MemberName("", "instance"), -1);
+    }
+
+    /** Joins, and returns a future of the committed offset. */
+    CompletableFuture<Long> start() {
+        var protocol = new Protocol(
+                "range", ByteString.copyFrom(ConsumerProtocol.serializeSubscription(new Subscription(List.of(topic)))));
+        var joined = new Reply<JoinResult>();
+        coordinator.coordinator.join(
+                CALLER,
+                new JoinRequest(
+                        topic, membership.member(), "c", 1_800_000, 30_000, "consumer", List.of(protocol), false, true),
+                joined);
+        return joined.future
+                .thenCompose(result -> {
+                    membership =
+                            new Membership(topic, new MemberName(result.memberId(), "instance"), result.generation());
+                    var synced = new Reply<SyncResult>();
+                    coordinator.coordinator.sync(
+                            CALLER, new SyncRequest(membership, Optional.empty(), Optional.empty(), Map.of()), synced);
+                    return synced.future;
+                })
+                .thenCompose(assignment -> lookUp(Optional.of(Set.of(queue))));
+    }
+
+    /** Returns 0 if there is no offset. */
+    CompletableFuture<Long> lookUp(Optional<Set<QueueName>> queues) {
+        var reply = new Reply<Offsets>();
+        coordinator.coordinator.fetchCommitted(CALLER, topic, queues, reply);
+        return reply.future.thenApply(found -> {
+            BrokerError error = found.errorsByTopic().get(topic);
+            if (error != null && error.code() != ErrorCode.TOPIC_NOT_FOUND && error.code() != ErrorCode.ILLEGAL_TOPIC) {
+                throw error;
+            }
+            return found.offsets()
+                    .getOrDefault(queue, new CommittedOffset(0, ""))
+                    .offset();
+        });
+    }
+
+    CompletableFuture<Optional<ErrorCode>> commit(long offset, String metadata) {
+        var reply = new Reply<Map<QueueName, BrokerError>>();
+        coordinator.coordinator.commit(CALLER, membership, Map.of(queue, new CommittedOffset(offset, metadata)), reply);
+        return reply.future.thenApply(
+                errors -> Optional.ofNullable(errors.get(queue)).map(BrokerError::code));
+    }
+
+    void leave() {
+        coordinator.coordinator.leave(CALLER, topic, List.of(membership.member()), new Reply<>());
+    }
+
+    private static final class Reply<R> implements GroupCompletion<R> {
+
+        final CompletableFuture<R> future = new CompletableFuture<>();
+
+        @Override
+        public void complete(R result) {
+            future.complete(result);
+        }
+
+        @Override
+        public void reject(GroupError error) {
+            future.completeExceptionally(error);
+        }
+
+        @Override
+        public void reject(BrokerError error) {
+            future.completeExceptionally(error);
+        }
+
+        @Override
+        public void notLeader() {
+            reject(BrokerError.retryLater("not the coordinator"));
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public void onCancel(Runnable action) {}
+    }
+}

@@ -1,0 +1,205 @@
+package io.argosy.broker.simulation.cluster;
+
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.cluster.BrokerGroupCluster;
+import io.argosy.broker.leader.consume.ConsumeService;
+import io.argosy.broker.leader.consume.ProgressLog;
+import io.argosy.broker.leader.coordinator.GroupCoordinator;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.FakeLeadership;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.ManualLoop;
+import io.argosy.broker.leader.metadata.ClusterMetadataService;
+import io.argosy.broker.leader.metadata.MetadataLeader;
+import io.argosy.broker.leader.metadata.TopicPinner;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One broker group during one Raft term. A deposed leader keeps running, but reaches no quorum. */
+final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
+
+    private static final ClusterSecret SECRET = ClusterSecret.of("0123456789abcdef".getBytes(StandardCharsets.UTF_8));
+
+    final String name;
+    final UUID uuid;
+    final long term;
+    final ManualLoop loop = new ManualLoop();
+    final LeaderFixture replica;
+    final ClientRegistry clients;
+    final BrokerGroupCluster cluster;
+    final ClusterMetadataService metadata;
+    final GroupCoordinator coordinator;
+    private final InMemoryStateStore store;
+    ResourceAuthorizer authorizer = (caller, action, resource, resourceName) -> true;
+    List<BrokerGroup> routes = List.of();
+    boolean deposed;
+
+    SimulatedLeader(SimulatedCluster world, String name, @Nullable SimulatedLeader previous) {
+        this.name = name;
+        uuid = previous == null ? new UUID(world.random.nextLong(), 0) : previous.uuid;
+        term = previous == null ? 1 : previous.term + 1;
+        store = previous == null ? new InMemoryStateStore() : previous.copyOfStore();
+        replica = new LeaderFixture(store, previous == null ? List.of() : previous.replica.raft.entries());
+        replica.raft.becomeLeaderInTerm(term);
+        replica.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        loop.setClockForward(Duration.ofMillis(world.random.nextInt(1_000_000)));
+        var leadership = new FakeLeadership();
+        leadership.becomeLeader(term, 1);
+        var proposer =
+                new CommandProposer(raft(world.fault == PlantedFault.LEADER_NOT_CONFIRMED), replica.machine::result);
+        var memory = new LeaderMemoryBudget(64 << 20);
+        clients = new ClientRegistry(1, loop::nanoTime, memory.accountFor(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
+        ConsumeService service = ConsumeService.start(
+                new ConsumeService.Dependencies(
+                        raft(false),
+                        proposer,
+                        leadership,
+                        replica.topics,
+                        new TopicAccessChecker(
+                                replica.topics,
+                                (caller, action, resource, resourceName) ->
+                                        authorizer.allows(caller, action, resource, resourceName)),
+                        replica.groupTable,
+                        clients,
+                        name,
+                        loop,
+                        new ByteBudget(1 << 20, Integer.MAX_VALUE),
+                        memory,
+                        new ConsumeService.RetryFeatures(
+                                () -> true, () -> true, () -> true, () -> true, Duration.ofDays(3)),
+                        () -> true,
+                        () -> true,
+                        loop),
+                ConsumeConfig.DEFAULT,
+                replica.queues,
+                new QueueReader(replica.messageLog, replica.topics, replica.state.savedMessages()),
+                loop);
+        cluster = new BrokerGroupCluster(new BrokerGroupCluster.Dependencies(
+                this::route,
+                () -> Optional.of(uuid),
+                () -> routes,
+                world.networkOf(this),
+                replica.state,
+                proposer,
+                leadership,
+                this,
+                loop,
+                this,
+                loop));
+        metadata = new ClusterMetadataService(new ClusterMetadataService.Dependencies(
+                this::route,
+                cluster,
+                leadership,
+                id -> this,
+                replica.topics,
+                replica.features,
+                new ClientAuthorizer(SECRET, loop, loop::nanoTime),
+                new TopicPinner(proposer, (number, note) -> {}, this, loop),
+                this));
+        coordinator = new GroupCoordinator(
+                new ProgressLog(service), replica.features, clients, (user, group) -> {}, group -> false);
+        coordinator.connect(cluster);
+        service.setKafkaGroups(coordinator);
+        loop.execute(this::poll);
+    }
+
+    /** The next leader loads the state from the store, or replays the log. */
+    private InMemoryStateStore copyOfStore() {
+        if (term % 2 == 1) {
+            store.flush();
+        }
+        return store.crashAndReopen();
+    }
+
+    private RaftNode raft(boolean alwaysConfirms) {
+        return (RaftNode) Proxy.newProxyInstance(
+                RaftNode.class.getClassLoader(),
+                new Class<?>[] {RaftNode.class},
+                (proxy, method, arguments) -> method.getName().equals("readIndex") && deposed && !alwaysConfirms
+                        ? noQuorum()
+                        : method.invoke(replica.raft, arguments));
+    }
+
+    private static <T> CompletableFuture<T> noQuorum() {
+        return CompletableFuture.failedFuture(BrokerError.retryLater("no quorum"));
+    }
+
+    private void poll() {
+        cluster.poll();
+        schedule(Duration.ofMillis(500).toNanos(), this::poll);
+    }
+
+    BrokerGroup route() {
+        return new BrokerGroup(
+                name,
+                Optional.of(uuid),
+                term,
+                Optional.of(1),
+                List.of(new Replica(1, name, 1, name, true)),
+                Optional.of(1),
+                stage() != BrokerGroupStage.SERVING);
+    }
+
+    BrokerGroupStage stage() {
+        return replica.topics.brokerGroupStage();
+    }
+
+    void propose(Command command) {
+        replica.proposer.propose(command, outcome -> {});
+    }
+
+    void create(String topic) {
+        propose(new CreateTopic(1, topic, 1, Duration.ofDays(1)));
+    }
+
+    @Override
+    public CompletableFuture<MetadataLeader.Confirmation> confirm() {
+        return deposed
+                ? noQuorum()
+                : CompletableFuture.completedFuture(
+                        new MetadataLeader.Confirmation(new ReplicaId(1), term, replica.topics.version(), List.of()));
+    }
+
+    @Override
+    public CompletableFuture<Map<String, BrokerError>> autoCreate(String user, List<String> topics) {
+        topics.forEach(this::create);
+        return CompletableFuture.completedFuture(Map.of());
+    }
+
+    @Override
+    public long nanoTime() {
+        return loop.nanoTime();
+    }
+
+    @Override
+    public MonotonicScheduler.Handle schedule(long delayNanos, Runnable action) {
+        return loop.scheduleAt(loop.nanoTime() + delayNanos, action)::cancel;
+    }
+}
