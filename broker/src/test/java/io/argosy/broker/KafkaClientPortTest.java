@@ -145,8 +145,8 @@ final class KafkaClientPortTest {
 
     @LongRun
     @Test
-    void secondBrokerGroupClosesOpenAndNewConnections(@TempDir Path own) throws Exception {
-        try (var cluster = LocalCluster.start(own, 1);
+    void secondBrokerGroupClosesOpenAndNewConnectionsAtLevel19(@TempDir Path own) throws Exception {
+        try (var cluster = LocalCluster.startAtFeatureLevel(own, Feature.KAFKA_PROTOCOL.level());
                 var open = new KafkaTestClient(connect(cluster.broker(1), false))) {
             open.call(new ApiVersionsRequestData(), 0);
             cluster.startGroup("g2", LocalCluster.freeAddresses());

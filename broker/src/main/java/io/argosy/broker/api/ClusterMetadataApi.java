@@ -110,12 +110,7 @@ public interface ClusterMetadataApi {
             Optional<UUID> uuid,
             int queueCount,
             Optional<Replicas> host,
-            Optional<BrokerError> error) {
-
-        public Optional<String> brokerGroup() {
-            return host.map(Replicas::brokerGroup);
-        }
-    }
+            Optional<BrokerError> error) {}
 
     /** @param topics one for each distinct name of the query, then one for each distinct ID */
     record Description(Cluster cluster, List<Topic> topics) {}

@@ -68,6 +68,12 @@ abstract class GrowingCluster {
         }
     }
 
+    /** The name server forgets the broker groups that are down. */
+    final void restartNameServer() throws Exception {
+        namesrv.close();
+        namesrv = StandaloneNameServer.start(ports, secretFile);
+    }
+
     BrokerConfig.Raft raftConfig() {
         return TestClusters.raftConfig(1);
     }

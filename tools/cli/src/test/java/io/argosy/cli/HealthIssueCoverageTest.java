@@ -77,6 +77,7 @@ final class HealthIssueCoverageTest {
             entry("BACKUP_LAGS", "ill"),
             entry("DISK_SLOW", "ill/2"),
             entry("ADDRESS_UNREACHABLE", "shop/2"),
+            entry("PINNED_TOPIC_SPLIT", "orders"),
             entry("FIFO_TOPIC_SPLIT", "steps"),
             entry("DELAYED_LATE", "ill"),
             entry("ALL_FAIL", "down"),
@@ -126,13 +127,22 @@ final class HealthIssueCoverageTest {
 
     /** Why a kind has no alert. */
     private static final Map<HealthIssueKind, String> NO_ALERT_REASONS = Map.of(
-            HealthIssueKind.NOT_KNOWN, "it describes a failed query of the tool",
-            HealthIssueKind.UNPROTECTED, "it is a choice",
-            HealthIssueKind.FIFO_TOPIC_SPLIT, "no single server has a metric for it",
-            HealthIssueKind.DIFFERENT_FILTERS, "a rolling update causes it, and there is no metric for it",
-            HealthIssueKind.SAME_CLIENT_ID, "there is no metric for it",
-            HealthIssueKind.DISJOINT_SUBSCRIPTIONS, "it is advice",
-            HealthIssueKind.KEEPS, "it means healthy");
+            HealthIssueKind.NOT_KNOWN,
+            "it describes a failed query of the tool",
+            HealthIssueKind.UNPROTECTED,
+            "it is a choice",
+            HealthIssueKind.PINNED_TOPIC_SPLIT,
+            "no single server has a metric for it",
+            HealthIssueKind.FIFO_TOPIC_SPLIT,
+            "no single server has a metric for it",
+            HealthIssueKind.DIFFERENT_FILTERS,
+            "a rolling update causes it, and there is no metric for it",
+            HealthIssueKind.SAME_CLIENT_ID,
+            "there is no metric for it",
+            HealthIssueKind.DISJOINT_SUBSCRIPTIONS,
+            "it is advice",
+            HealthIssueKind.KEEPS,
+            "it means healthy");
 
     @TempDir
     private static Path directory;

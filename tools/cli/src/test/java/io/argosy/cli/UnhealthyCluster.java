@@ -141,7 +141,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                 replica(1, within, this::responseOfShopBrokerGroup),
                 replica(2, replicaStatus(2, "FOLLOWER"), this::responseOfShopBrokerGroup)
                         .setClientAddress(nowhere));
-        addBrokerGroup("full", 1, replica(1, fullDiskReplica(), UnhealthyCluster::responseWithFifoTopic));
+        addBrokerGroup("full", 1, replica(1, fullDiskReplica(), UnhealthyCluster::responseWithImmovableTopics));
         addBrokerGroup(
                 "ill",
                 1,
@@ -227,11 +227,12 @@ public final class UnhealthyCluster implements AutoCloseable {
         }));
     }
 
-    /** The broker group {@code shop} hosts the same FIFO topic. */
-    private static Optional<Message> responseWithFifoTopic(Object request) {
+    /** The broker group {@code shop} hosts the same topics. */
+    private static Optional<Message> responseWithImmovableTopics(Object request) {
         return request instanceof ListTopicsRequest
                 ? Optional.of(ListTopicsResponse.newBuilder()
                         .addTopics(TopicInfo.newBuilder().setName("steps").setType(TopicType.TOPIC_TYPE_FIFO))
+                        .addTopics(TopicInfo.newBuilder().setName("orders").setPinned(true))
                         .build())
                 : Optional.empty();
     }

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles FindCoordinator. The leader coordinates every consumer group, and checks the group's name and permissions when
+ * Handles FindCoordinator. One leader coordinates every consumer group, and checks the group's name and permissions when
  * the client uses it.
  */
 record FindCoordinatorHandler(ClusterMetadataApi metadata)
@@ -20,13 +20,14 @@ record FindCoordinatorHandler(ClusterMetadataApi metadata)
             case CONSUMER_GROUP ->
                 call.respondWhenDone(
                         metadata.describeCluster(),
-                        cluster -> cluster.leader()
-                                .map(leader -> response(request, leader.node(), KafkaError.NONE, null))
-                                .orElseGet(() -> rejection(
-                                        request,
-                                        call,
-                                        KafkaError.COORDINATOR_NOT_AVAILABLE,
-                                        "the broker group has no leader; try again")));
+                        cluster -> cluster.coordinator()
+                                .map(node -> response(request, node, KafkaError.NONE, null))
+                                .orElseGet(
+                                        () -> rejection(
+                                                request,
+                                                call,
+                                                KafkaError.COORDINATOR_NOT_AVAILABLE,
+                                                "the broker group that coordinates consumer groups is unavailable; try again")));
             case TRANSACTION ->
                 call.respond(rejection(
                         request,

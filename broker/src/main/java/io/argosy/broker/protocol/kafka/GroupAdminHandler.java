@@ -46,7 +46,7 @@ record GroupAdminHandler(AdminExchange exchange) {
     /** Clients ask every node, and concatenate the lists. */
     CompletableFuture<ListGroups.Response> list(ListGroups.Request request) {
         return exchange.after(exchange.services.metadata().describeCluster(), cluster -> {
-                    if (cluster.leader().isEmpty()) {
+                    if (cluster.coordinator().isEmpty()) {
                         throw exchange.retriable("no replica coordinates the consumer groups; try again");
                     }
                     return findGroups(Optional.empty());

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ClusterMetadataApi;
+import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupCoordinatorApi;
 import io.argosy.broker.api.GroupCoordinatorApi.Membership;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
@@ -29,7 +30,9 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
         CallContext context = call.context();
         Map<QueueName, CommittedOffset> offsets = new LinkedHashMap<>();
         for (OffsetCommit.RequestTopic topic : request.topics()) {
+            // The coordinator finds the topics that this broker group does not serve.
             metadata.ensurePinned(context, topic.name())
+                    .filter(error -> error.code() == ErrorCode.ILLEGAL_TOPIC)
                     .ifPresentOrElse(
                             error -> call.rejected(KafkaError.INVALID_TOPIC_EXCEPTION, error.text()),
                             () -> topic.partitions()
@@ -82,6 +85,8 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
             case TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
+            // The topic's broker group is unavailable. The client retries without reconnecting.
+            case HA_NOT_AVAILABLE -> KafkaError.COORDINATOR_LOAD_IN_PROGRESS;
             default -> KafkaError.NOT_COORDINATOR;
         };
     }
@@ -106,11 +111,13 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
                         error -> fetched(queues.orElse(Set.of()), Map.of(), topic -> error, error)));
     }
 
-    /** The Java client retries NOT_COORDINATOR only as the error of the whole request. */
+    /** The Java client retries these codes only as the error of the whole request. */
     private static KafkaError requestError(Offsets found) {
-        return found.errorsByTopic().values().stream().anyMatch(error -> codeOf(error) == KafkaError.NOT_COORDINATOR)
-                ? KafkaError.NOT_COORDINATOR
-                : KafkaError.NONE;
+        return found.errorsByTopic().values().stream()
+                .map(GroupOffsetHandler::codeOf)
+                .filter(code -> code == KafkaError.NOT_COORDINATOR || code == KafkaError.COORDINATOR_LOAD_IN_PROGRESS)
+                .findFirst()
+                .orElse(KafkaError.NONE);
     }
 
     /** An unknown topic is no error; it merely has no offsets. */

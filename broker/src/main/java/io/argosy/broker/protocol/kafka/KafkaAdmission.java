@@ -18,8 +18,10 @@ final class KafkaAdmission {
             return Optional.of("Kafka clients need feature level " + Feature.KAFKA_PROTOCOL.level()
                     + "; finish the upgrade of all replicas");
         }
-        if (!routes.remoteBrokerGroups().isEmpty()) {
-            return Optional.of("Kafka clients are not supported in a cluster with several broker groups");
+        if (!features.isOn(Feature.KAFKA_BROKER_GROUPS)
+                && !routes.remoteBrokerGroups().isEmpty()) {
+            return Optional.of("with several broker groups, Kafka clients need feature level "
+                    + Feature.KAFKA_BROKER_GROUPS.level() + "; finish the upgrade of all replicas");
         }
         if (routes.localBrokerGroups().stream().anyMatch(RouteSource.BrokerGroup::replicasShareOneAddress)) {
             return Optional.of(

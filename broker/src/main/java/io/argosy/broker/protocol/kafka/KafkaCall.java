@@ -265,9 +265,14 @@ final class KafkaCall<R> {
 
     /** Responds on a worker thread. The request's memory stays reserved until then, even if the client disconnects. */
     <T> void respondWhenDone(CompletableFuture<T> result, Function<T, R> toResponse) {
+        executeWhenDone(result, () -> respond(toResponse.apply(result.join())));
+    }
+
+    /** Like {@link #execute}, once the future has completed or failed. */
+    void executeWhenDone(CompletableFuture<?> result, Runnable task) {
         boolean held = tryHoldRequest();
         var unused = result.whenComplete((value, failure) -> {
-            execute(() -> respond(toResponse.apply(result.join())));
+            execute(task);
             if (held) {
                 releaseRequest();
             }

@@ -77,12 +77,17 @@ public final class KafkaHandlerWiring {
         handlers.add(LeaveGroup.API, members::leave);
         handlers.add(ConsumerGroupHeartbeat.API, ConsumerGroupHeartbeat::reject);
         var groupOffsets = new GroupOffsetHandler(api.groups(), cluster);
-        handlers.add(OffsetCommit.API, groupOffsets::commit);
+        handlers.add(OffsetCommit.API, PinningHandler.forCommit(cluster, groupOffsets::commit));
         handlers.add(OffsetFetch.API, groupOffsets::fetch);
         var reads = new ReadCall.Services(api.recordReader(), cluster, leadership);
-        handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());
+        handlers.add(
+                Fetch.API,
+                PinningHandler.forFetch(cluster, (request, call) -> new FetchHandler(reads, request, call).start()));
         handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(reads, request, call).start());
-        handlers.add(Produce.API, new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers));
+        handlers.add(
+                Produce.API,
+                PinningHandler.forProduce(
+                        cluster, new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers)));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new SecureRandom()));
         return handlers;
     }

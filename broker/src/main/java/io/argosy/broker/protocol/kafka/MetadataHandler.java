@@ -5,16 +5,19 @@ import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.ClusterMetadataApi.Description;
 import io.argosy.broker.api.ClusterMetadataApi.Leader;
+import io.argosy.broker.api.ClusterMetadataApi.Replicas;
 import io.argosy.broker.api.ClusterMetadataApi.Topic;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.wire.access.AccessPermission.Resource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Handles Metadata and DescribeCluster. The Raft leader leads every partition, and is also named as the controller. */
+/** Handles Metadata and DescribeCluster. A Raft leader leads all partitions of a topic. Each broker group names its own as the controller. */
 record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operations) {
     private static final String CLUSTER_ID = "argosy";
     private static final UUID NO_TOPIC_ID = new UUID(0, 0);
@@ -59,10 +62,10 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
 
     private Metadata.Response toResponse(Metadata.Request request, Description description, KafkaCall<?> call) {
         Cluster cluster = description.cluster();
-        // Partitions differ only in their index, so all topics share one list.
-        List<Metadata.ResponsePartition> partitions = partitions(
-                cluster,
-                description.topics().stream().mapToInt(Topic::queueCount).max().orElse(0));
+        // Partitions differ only in their index, so the topics of a broker group share one list.
+        int countMax =
+                description.topics().stream().mapToInt(Topic::queueCount).max().orElse(0);
+        Map<Replicas, List<Metadata.ResponsePartition>> partitions = new HashMap<>();
         List<Metadata.ResponseTopic> topics = description.topics().stream()
                 .map(topic -> new Metadata.ResponseTopic(
                         topic.error()
@@ -71,7 +74,9 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                         topic.name().orElse(null),
                         topic.uuid().orElse(NO_TOPIC_ID),
                         /* isInternal= */ false,
-                        partitions.subList(0, topic.queueCount()),
+                        partitions
+                                .computeIfAbsent(topic.host().orElse(cluster.own()), host -> partitions(host, countMax))
+                                .subList(0, topic.queueCount()),
                         operations.ifRequested(
                                 request.includeTopicAuthorizedOperations()
                                         && topic.error().isEmpty(),
@@ -79,35 +84,35 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                                 Resource.TOPIC,
                                 topic.name().orElse(""))))
                 .toList();
-        List<Metadata.Broker> brokers = cluster.liveNodes().stream()
+        List<Metadata.Broker> brokers = cluster.liveNodesOfAllBrokerGroups().stream()
                 .map(node -> new Metadata.Broker(node.id(), node.host(), node.port(), null))
                 .toList();
         return new Metadata.Response(
                 0,
                 brokers,
                 CLUSTER_ID,
-                leaderId(cluster),
+                leaderId(cluster.own()),
                 topics,
                 operations.ifRequested(request.includeClusterAuthorizedOperations(), call, Resource.CLUSTER, ""));
     }
 
-    private static List<Metadata.ResponsePartition> partitions(Cluster cluster, int count) {
-        List<Integer> live = cluster.liveNodes().stream().map(node -> node.id()).toList();
+    private static List<Metadata.ResponsePartition> partitions(Replicas host, int count) {
+        List<Integer> live = host.liveNodes().stream().map(node -> node.id()).toList();
         List<Integer> offline =
-                cluster.offlineNodes().stream().map(node -> node.id()).toList();
+                host.offlineNodes().stream().map(node -> node.id()).toList();
         List<Integer> all =
                 Stream.concat(live.stream(), offline.stream()).sorted().toList();
-        KafkaError error = cluster.leader().isPresent() ? KafkaError.NONE : KafkaError.LEADER_NOT_AVAILABLE;
+        KafkaError error = host.leader().isPresent() ? KafkaError.NONE : KafkaError.LEADER_NOT_AVAILABLE;
         // Without a leader, this replica's term can exceed the leader's. Clients would then ignore correct responses.
-        int epoch = cluster.leader().map(Leader::epoch).orElse(NO_EPOCH);
+        int epoch = host.leader().map(Leader::epoch).orElse(NO_EPOCH);
         return IntStream.range(0, count)
                 .mapToObj(index ->
-                        new Metadata.ResponsePartition(error, index, leaderId(cluster), epoch, all, live, offline))
+                        new Metadata.ResponsePartition(error, index, leaderId(host), epoch, all, live, offline))
                 .toList();
     }
 
-    private static int leaderId(Cluster cluster) {
-        return cluster.leader().map(leader -> leader.node().id()).orElse(NO_LEADER);
+    private static int leaderId(Replicas host) {
+        return host.leader().map(leader -> leader.node().id()).orElse(NO_LEADER);
     }
 
     private static KafkaError toKafkaError(BrokerError error, Topic topic, KafkaCall<?> call) {
@@ -138,7 +143,7 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
             return;
         }
         call.respondWhenDone(metadata.describeCluster(), cluster -> {
-            List<DescribeCluster.Broker> brokers = cluster.liveNodes().stream()
+            List<DescribeCluster.Broker> brokers = cluster.liveNodesOfAllBrokerGroups().stream()
                     .map(node -> new DescribeCluster.Broker(node.id(), node.host(), node.port(), null))
                     .toList();
             return new DescribeCluster.Response(
@@ -147,7 +152,7 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                     null,
                     BROKER_ENDPOINT,
                     CLUSTER_ID,
-                    leaderId(cluster),
+                    leaderId(cluster.own()),
                     brokers,
                     operations.ifRequested(request.includeClusterAuthorizedOperations(), call, Resource.CLUSTER, ""));
         });

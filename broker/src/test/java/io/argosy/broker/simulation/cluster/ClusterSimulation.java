@@ -181,7 +181,7 @@ final class ClusterSimulation {
                     topic.error()
                             .ifPresent(error -> check(
                                     used == null || error.code() == ErrorCode.HA_NOT_AVAILABLE, name, error.text()));
-                    topic.brokerGroup().ifPresent(host -> {
+                    topic.host().map(replicas -> replicas.brokerGroup()).ifPresent(host -> {
                         check(used == null || used.host.equals(host), name, "the metadata names a second host");
                         world.after(
                                 random.nextInt(2000),

@@ -19,8 +19,10 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BrokerGroupStage;
 import io.argosy.proto.v1.ChangeStageRequest;
 import io.argosy.proto.v1.ChangeStageResponse;
+import io.argosy.proto.v1.ForgetBrokerGroupRequest;
 import io.argosy.proto.v1.Left;
 import io.argosy.wire.route.TopicPlacementPolicy;
+import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
@@ -36,7 +38,8 @@ import picocli.CommandLine.Parameters;
             BrokerGroupCommand.ListAll.class,
             BrokerGroupCommand.Drain.class,
             BrokerGroupCommand.Undrain.class,
-            BrokerGroupCommand.Remove.class
+            BrokerGroupCommand.Remove.class,
+            BrokerGroupCommand.Forget.class
         },
         footer = "argosy broker-group list")
 public final class BrokerGroupCommand extends ParentCommand {
@@ -237,6 +240,44 @@ public final class BrokerGroupCommand extends ParentCommand {
                         connection.clusterLabel(),
                         () -> "after the broker group is removed, the producers that still send to it will fail");
             }
+        }
+    }
+
+    @Command(
+            name = "forget",
+            description = {
+                "Tells the other broker groups that a broker group is permanently lost.",
+                "Until then, Kafka clients cannot use new topics, because the lost broker group may host them. If it coordinated the Kafka consumer groups, another broker group takes over."
+            },
+            footer = "argosy broker-group forget g2 --yes")
+    static final class Forget extends ClusterClientCommand implements Runnable {
+
+        @Parameters(paramLabel = "BROKER_GROUP", description = "Name of the broker group")
+        private String name = "";
+
+        @Mixin
+        private final ConfirmationOption confirmation = new ConfirmationOption();
+
+        @Override
+        public void run() {
+            try (AdminClient admin = connection.openAdminClient()) {
+                Group other = admin.groups().stream()
+                        .filter(group -> !group.name().equals(name))
+                        .min(Comparator.comparing(group -> group.leader().isEmpty()))
+                        .orElseThrow(() ->
+                                CommandFailure.rejected("broker group " + name + " is the only one in the cluster"));
+                confirmation.requireConfirmed(
+                        connection.clusterLabel(),
+                        () -> "the topics of broker group " + name
+                                + " can then be created elsewhere, where their offsets start again at 0");
+                admin.request(
+                        other,
+                        stub -> stub.forgetBrokerGroup(ForgetBrokerGroupRequest.newBuilder()
+                                .setName(name)
+                                .build()));
+            }
+            connection.printOneLineResult(
+                    "BrokerGroupForgotten", JsonDocuments.newObject().put("name", name), "forgot broker group " + name);
         }
     }
 }

@@ -138,7 +138,8 @@ public final class AccessControlCommands {
             description = {
                 "Selects the home broker group, which handles all changes to users and permissions. Every"
                         + " other broker group keeps a copy of the users and permissions.",
-                "You need this command only if the current home broker group is lost or will be removed."
+                "The broker group also becomes the coordinator of Kafka consumer groups, whose members then join again.",
+                "You need this command only if the current home or coordinator is unavailable or will be removed."
             },
             footer = "argosy cluster home g2")
     public static final class SetHomeBrokerGroup extends ClusterClientCommand implements Runnable {

@@ -28,6 +28,7 @@ public enum HealthIssueKind {
     BACKUP_GAP(Severity.WRONG, ConsolePage.BACKUP, ExitCodeEffect.FAILS, "ArgosyBackupGap"),
     DISK_SLOW(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskSlow"),
     ADDRESS_UNREACHABLE(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyAddressUnreachable"),
+    PINNED_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     FIFO_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     DELAYED_LATE(Severity.WRONG, ConsolePage.TIMERS, ExitCodeEffect.NOTES, "ArgosyDelayedMessagesLate"),
     ALL_FAIL(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyEverythingFails"),

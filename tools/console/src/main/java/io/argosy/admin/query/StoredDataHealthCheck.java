@@ -16,6 +16,7 @@ import io.argosy.admin.health.NoLeaderDiagnosis;
 import io.argosy.admin.health.ObservedReplica;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.TransactionInfo;
 import io.argosy.wire.name.ShellQuoting;
@@ -23,9 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -72,7 +71,7 @@ final class StoredDataHealthCheck {
                         + ", because no leader responds")));
         check.checkTransactions(Stream.concat(led.stream(), others.stream()).toList());
         if (led.size() > 1) {
-            check.checkFifoTopics(led);
+            check.checkImmovableTopics(led);
         }
         if (withGroups) {
             check.checkConsumerGroups(led);
@@ -124,33 +123,53 @@ final class StoredDataHealthCheck {
                         .put("seconds", seconds)));
     }
 
-    /** Checks for FIFO topics that span several broker groups, which breaks their ordering. */
-    private void checkFifoTopics(List<Group> led) {
-        Map<String, SortedSet<String>> brokerGroups = new TreeMap<>();
-        queryAll(led, "topics", this::fifoTopicsOf)
-                .forEach(found -> brokerGroups
-                        .computeIfAbsent(found.getKey(), topic -> new TreeSet<>())
-                        .add(found.getValue()));
-        brokerGroups.forEach((topic, names) -> {
-            if (names.size() > 1) {
-                issues.add(new HealthIssue(
+    /** Checks for FIFO and pinned topics that span several broker groups. */
+    private void checkImmovableTopics(List<Group> led) {
+        Map<String, Map<String, TopicInfo>> copies = new TreeMap<>();
+        queryAll(led, "topics", this::topicsOf)
+                .forEach(found -> copies.computeIfAbsent(found.getValue().getName(), topic -> new TreeMap<>())
+                        .put(found.getKey(), found.getValue()));
+        copies.forEach((topic, byBrokerGroup) -> {
+            List<String> fifo = byBrokerGroup.entrySet().stream()
+                    .filter(copy -> copy.getValue().getType() == TopicType.TOPIC_TYPE_FIFO)
+                    .map(Map.Entry::getKey)
+                    .toList();
+            if (fifo.size() > 1) {
+                addSplitTopic(
                         HealthIssueKind.FIFO_TOPIC_SPLIT,
+                        "FIFO",
                         topic,
-                        "FIFO topic " + topic + " exists in broker groups " + String.join(", ", names)
-                                + ", so its message groups can be delivered out of order.",
-                        "Stop the topic's producers and let its consumers finish. Then delete the topic from all"
-                                + " broker groups but one: argosy topic delete --broker-group NAME "
-                                + ShellQuoting.quoteLastArgument(topic),
-                        JsonDocuments.newObject().put("brokerGroups", String.join(",", names))));
+                        fifo,
+                        "its message groups can be delivered out of order");
+            } else if (byBrokerGroup.size() > 1
+                    && byBrokerGroup.values().stream().anyMatch(TopicInfo::getPinned)) {
+                addSplitTopic(
+                        HealthIssueKind.PINNED_TOPIC_SPLIT,
+                        "Pinned",
+                        topic,
+                        List.copyOf(byBrokerGroup.keySet()),
+                        "Kafka clients read only the pinned copy, or none if several are pinned");
             }
         });
     }
 
-    /** Returns the broker group's FIFO topics, as pairs of topic and broker group name. */
-    private List<Map.Entry<String, String>> fifoTopicsOf(Group brokerGroup) {
+    private void addSplitTopic(
+            HealthIssueKind kind, String adjective, String topic, List<String> brokerGroups, String effect) {
+        issues.add(new HealthIssue(
+                kind,
+                topic,
+                adjective + " topic " + topic + " exists in broker groups " + String.join(", ", brokerGroups) + ", so "
+                        + effect + ".",
+                "Stop the topic's producers and let its consumers finish. Then delete the topic from all"
+                        + " broker groups but one: argosy topic delete --broker-group NAME "
+                        + ShellQuoting.quoteLastArgument(topic),
+                JsonDocuments.newObject().put("brokerGroups", String.join(",", brokerGroups))));
+    }
+
+    /** Returns pairs of the broker group's name and each of its topics. */
+    private List<Map.Entry<String, TopicInfo>> topicsOf(Group brokerGroup) {
         return admin.forGroup(brokerGroup).topics().stream()
-                .filter(topic -> topic.getType() == TopicType.TOPIC_TYPE_FIFO)
-                .map(topic -> Map.entry(topic.getName(), brokerGroup.name()))
+                .map(topic -> Map.entry(brokerGroup.name(), topic))
                 .toList();
     }
 
