@@ -372,7 +372,8 @@ final class RebalancingGroup {
         MemberSession member = claimed.instanceId().isEmpty()
                 ? members.get(claimed.memberId())
                 : staticMembers.get(claimed.instanceId());
-        if (member == null) {
+        // After a session timeout, librdkafka discards its ID and then commits. Fencing would stop it permanently.
+        if (member == null || claimed.memberId().isEmpty()) {
             throw unknownMember();
         }
         if (!member.id.equals(claimed.memberId())) {

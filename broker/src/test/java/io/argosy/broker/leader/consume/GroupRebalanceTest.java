@@ -172,6 +172,17 @@ final class GroupRebalanceTest extends GroupCoordinatorFixture {
     }
 
     @Test
+    void staticMemberThatCommitsAfterDiscardingItsIdCanJoinAgain() {
+        stabilize(a.asStatic(), b);
+        failOver();
+        Client timedOut = new Client("a").asStatic();
+        assertThat(timedOut.commit(1).outcome).isEqualTo(UNKNOWN_MEMBER);
+        timedOut.join();
+        assertThat(timedOut.assignment()).isEqualTo("a");
+        assertThat(timedOut.commit(1).outcome).isEqualTo(OK);
+    }
+
+    @Test
     void staticMemberThatRestartsDuringARebalanceIsNotFencedByTheNextLeader() {
         stabilize(a.asStatic(), b);
         a.join();
