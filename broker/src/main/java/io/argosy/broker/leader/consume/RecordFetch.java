@@ -12,9 +12,12 @@ import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.raft.LogEntry;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -314,6 +317,9 @@ final class RecordFetch {
         int limit = Math.max(0, Math.min(queue.request.bytesMax(), bytesMax - bytes));
         int messagesMax = (int) Math.min(Integer.MAX_VALUE, queue.bounds.maxOffset() - offset);
         var ranges = index.locate(queue.topicId, queue.id(), offset, messagesMax, RANGES_PER_QUEUE_MAX, limit);
+        if ((bytes > 0 || ranges.size() > 1) && batchBytesMin(ranges) > limit) {
+            ranges = ranges.subList(0, ranges.size() - 1); // The last batch would be read only to be discarded.
+        }
         BatchLoader.Read read = session.batches.read(queue.topicId, queue.id(), ranges, limit);
         List<FetchedRecordBatch> batches = new ArrayList<>();
         int size = 0;
@@ -352,6 +358,17 @@ final class RecordFetch {
         }
         costlyReads++;
         return Next.YIELD;
+    }
+
+    /** Returns a lower bound of the bytes that the ranges take in a response. Only stored Kafka batches have a known size. */
+    private static long batchBytesMin(List<ConsecutiveMessageRange> ranges) {
+        long total = 0;
+        for (ConsecutiveMessageRange range : ranges) {
+            total += range.isRecordBatch()
+                    ? range.sizeBytes() - LogEntry.HEADER_BYTES - PublishRecords.OVERHEAD_BYTES
+                    : 0;
+        }
+        return total;
     }
 
     private void complete(Optional<QueueName> nextQueue) {

@@ -56,6 +56,19 @@ class RecordFetchTest {
     }
 
     @Test
+    void batchThatCannotFitIsNotRead() {
+        broker.leader.raft.makeUnreadableUpTo(broker.publish(batch("a"), 1));
+        broker.publish(batch("b"), 0);
+
+        assertThat(broker.fetch(1, 2 * BATCH_BYTES - 1, queueAt(0, 0), queueAt(1, 0))
+                        .outcome())
+                .isEqualTo("0b|");
+        assertThat(broker.fetch(1, 2 * BATCH_BYTES, queueAt(0, 0), queueAt(1, 0))
+                        .outcome())
+                .isEqualTo("0b|HA_NOT_AVAILABLE");
+    }
+
+    @Test
     void partlyConvertedRangeLeavesNoGap() {
         broker.publishMessages("a", "b".repeat(1000));
         broker.publish(batch("c"), 0);
