@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.AccessSettings;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
@@ -16,16 +17,20 @@ import io.argosy.broker.protocol.common.ProtocolMetrics.RequestMeter;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.User;
 import io.argosy.raft.ProposeResult;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.TestListeners;
+import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.Server;
 import java.net.InetAddress;
@@ -36,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -66,6 +72,7 @@ class ProduceHandlerTest {
     private final ManualTimers timers = new ManualTimers();
     private final ExecutorService workers = Executors.newFixedThreadPool(2);
     private final Semaphore topicLookups = new Semaphore(0);
+    private final KafkaProtocol.Users users = EmbeddedKafkaPort.noUsers();
     private volatile boolean leads = true;
     private Server server;
     private KafkaTestClient client;
@@ -78,8 +85,11 @@ class ProduceHandlerTest {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
         handlers.add(Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new Random(1)));
-        var protocol = new KafkaProtocol(
-                handlers, Optional::empty, EmbeddedKafkaPort.noUsers(), workers, timers, Duration.ofHours(1), cluster);
+        var sasl = new SaslHandler();
+        handlers.add(SaslHandshake.API, sasl::handshake);
+        handlers.add(SaslAuthenticate.API, sasl::authenticate);
+        var protocol =
+                new KafkaProtocol(handlers, Optional::empty, users, workers, timers, Duration.ofHours(1), cluster);
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         TestListeners.selfSignedTls(),
@@ -291,6 +301,46 @@ class ProduceHandlerTest {
         assertThat(describe(client.receive())).isEqualTo("offset 15");
         assertThat(describe(client.receive())).isEqualTo("offset 20");
         assertThat(Duration.ofNanos(timers.nanoTime())).isGreaterThan(Duration.ofMillis(350));
+    }
+
+    @Test
+    @LongRun
+    void connectionsOfOneUserTakeTurnsAtTheDecompressionRateWithoutRejections() {
+        var settings = AccessSettings.withUsers(
+                ClusterSecret.of(new byte[32]),
+                "secret",
+                List.of(User.newBuilder().setName("alice")));
+        leader.commit(new ReplaceClusterSettings(
+                1,
+                0,
+                new SettingsVersion(new UUID(1, 1), 1, "g1", 1),
+                ByteBuffer.wrap(settings.build().toByteArray())));
+        users.authorizer().watchSettings(leader.state.settings());
+        String value = "x".repeat(3 << 20);
+        TestRecordBatch large =
+                TestRecordBatch.of(value, value, value, value, value).codec(RecordCodec.ZSTD);
+        ProduceRequestData request = produce("t", large, large, large, large);
+        List<KafkaTestClient> clients = Stream.generate(
+                        () -> new KafkaTestClient(server.getPort()).logIn("alice", "secret"))
+                .limit(4)
+                .toList();
+        for (int i = 0; i < 3; i++) {
+            clients.get(0).call(request, VERSION);
+        }
+        topicLookups.drainPermits();
+
+        clients.forEach(each -> each.send(request, VERSION));
+        await().atMost(Duration.ofMinutes(1)).until(() -> {
+            timers.advance(Duration.ofMillis(50));
+            return topicLookups.tryAcquire(clients.size());
+        });
+
+        for (KafkaTestClient each : clients) {
+            try (each) {
+                assertThat(partitions(each.receive())).allMatch(result -> result.errorCode() == 0);
+            }
+        }
+        assertThat(Duration.ofNanos(timers.nanoTime())).isGreaterThan(Duration.ofSeconds(1));
     }
 
     private void identifyAs(String software) {
