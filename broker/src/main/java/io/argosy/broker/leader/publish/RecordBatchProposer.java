@@ -98,6 +98,9 @@ public record RecordBatchProposer(
                 waiter.completion.reject(errorCodeOf(e), e.text());
                 return;
             }
+            if (!validator.lastBatchHasKeys() && features.isOn(Feature.KEYLESS_BATCH_MARKS)) {
+                batch = batch.withKeylessMark();
+            }
             var part = new PublishRecords(
                     timestampMillis, topicId, waiter.queueId, userHash, randomLongs.getAsLong(), batch);
             // Counting the decompressed size also limits the number of records in a combined entry.

@@ -2,6 +2,7 @@ package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.records.DecompressionBuffer;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
@@ -218,8 +219,9 @@ public final class LogIndexer implements AutoCloseable {
             return false;
         }
         SequentialLogReader scan = new SequentialLogReader(messageLog);
+        DecompressionBuffer buffer = new DecompressionBuffer();
         boolean whole = scan.visit(nextIndex, end, entry -> {
-            addEntry(entry);
+            addEntry(entry, buffer);
             return !isRangeFull() && !closed && !(writeRateHigh && scan.diskBytes() > 0);
         });
         corrupt |= scan.corruptCount() > 0;
@@ -266,7 +268,7 @@ public final class LogIndexer implements AutoCloseable {
         corrupt = false;
     }
 
-    private void addEntry(LogEntry entry) {
+    private void addEntry(LogEntry entry, DecompressionBuffer buffer) {
         nextIndex = entry.index() + 1;
         currentRangeBytes += entry.frameBytes();
         if (entry.type() == EntryType.COMMAND) {
@@ -274,7 +276,7 @@ public final class LogIndexer implements AutoCloseable {
             rangeFirstTimestampMillis =
                     rangeFirstTimestampMillis == 0 ? millis : Math.min(rangeFirstTimestampMillis, millis);
             rangeLastTimestampMillis = Math.max(rangeLastTimestampMillis, millis);
-            SearchIndexHashes.forEachHash(entry, this::addHash);
+            SearchIndexHashes.forEachHash(entry, buffer, this::addHash);
         }
     }
 

@@ -11,7 +11,7 @@ import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.broker.state.queue.MessageEntry;
-import io.argosy.broker.state.records.RecordCursor;
+import io.argosy.broker.state.records.DecompressionBuffer;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.BytesHash;
@@ -94,7 +94,7 @@ final class SearchIndexHashes {
     }
 
     /** Passes all hashes under which the log entry is indexed to {@code hashes}, possibly with duplicates. */
-    static void forEachHash(LogEntry entry, LongConsumer hashes) {
+    static void forEachHash(LogEntry entry, DecompressionBuffer buffer, LongConsumer hashes) {
         if (entry.type() != EntryType.COMMAND) {
             return;
         }
@@ -105,7 +105,7 @@ final class SearchIndexHashes {
                         CancelPendingMessage.decode(payload).ticket()));
             case CONSUME ->
                 UpdateConsumerProgress.decode(payload).changes().forEach(change -> forEachHash(change, hashes));
-            default -> MessageEntry.allOf(entry).forEach(messages -> forEachHash(messages, hashes));
+            default -> MessageEntry.allOf(entry).forEach(messages -> forEachHash(messages, buffer, hashes));
         }
     }
 
@@ -144,22 +144,17 @@ final class SearchIndexHashes {
         }
     }
 
-    private static void forEachHash(PublishRecords records, LongConsumer hashes) {
+    private static void forEachHash(PublishRecords records, DecompressionBuffer buffer, LongConsumer hashes) {
         hashes.accept(
                 ofBatch(records.messageIdSeed(), MessageIdFormatter.toMessageIdSeconds(records.timestampMillis())));
-        for (RecordCursor cursor = records.batch().cursor(); cursor.next(); ) {
-            ByteBuffer key = cursor.key();
-            if (key != null) {
-                hashes.accept(ofKey(key, 0, key.remaining()));
-            }
-        }
+        records.batch().forEachKey(buffer, key -> hashes.accept(ofKey(key, 0, key.remaining())));
     }
 
-    private static void forEachHash(MessageEntry messages, LongConsumer hashes) {
+    private static void forEachHash(MessageEntry messages, DecompressionBuffer buffer, LongConsumer hashes) {
         messages.visit(
                 batch -> forEachHash(batch, hashes),
                 batch -> forEachHash(batch, hashes),
-                records -> forEachHash(records, hashes));
+                records -> forEachHash(records, buffer, hashes));
         messages.enqueueCauseUnlessCompact().ifPresent(cause -> {
             if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
                 atomic.ackedMessages().forEach(settled -> forEachHash(settled, hashes));

@@ -109,7 +109,7 @@ interface SearchMatcher {
 
             @Override
             public void findIn(PublishRecords records, IntConsumer ordinals) {
-                if (!topicIds.contains(records.topicId())) {
+                if (!topicIds.contains(records.topicId()) || !records.batch().mayHaveKeys()) {
                     return;
                 }
                 ByteBuffer wanted = ByteBuffer.wrap(text);

@@ -57,7 +57,7 @@ public record PublishRecords(
                     .putInt(part.queueId)
                     .putLong(part.userHash)
                     .putLong(part.messageIdSeed);
-            payload.put(part.batch.bytes());
+            part.batch.writeTo(payload);
         }
         return payload.flip();
     }

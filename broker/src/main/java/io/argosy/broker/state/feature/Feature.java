@@ -186,7 +186,9 @@ public enum Feature {
     KAFKA_PROTOCOL(19, "Kafka clients, pinned topics and dots in names"),
 
     /** The directory of broker groups, and coordinator epochs. */
-    KAFKA_BROKER_GROUPS(20, "Kafka clients on several broker groups");
+    KAFKA_BROKER_GROUPS(20, "Kafka clients on several broker groups"),
+    /** A stored Kafka batch is marked if none of its records has a key, so that the search index can skip its records. */
+    KEYLESS_BATCH_MARKS(20, "marks on Kafka batches without keys");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

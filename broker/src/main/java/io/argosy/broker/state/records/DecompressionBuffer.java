@@ -5,12 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** The output of a decompression. It grows with the bytes that are produced, never with a size that the input declares. */
-final class DecompressionBuffer {
+public final class DecompressionBuffer {
     private static final byte[] EMPTY = {};
 
     private int bytesMax;
     private byte[] array = EMPTY;
     private int size;
+
+    /** Creates a buffer that one thread reuses for several batches. */
+    public DecompressionBuffer() {}
 
     DecompressionBuffer(int bytesMax) {
         this.bytesMax = bytesMax;

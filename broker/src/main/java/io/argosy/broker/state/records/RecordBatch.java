@@ -1,6 +1,7 @@
 package io.argosy.broker.state.records;
 
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /** An immutable view of one record batch, whose layout the package documentation specifies. */
@@ -29,10 +30,15 @@ public final class RecordBatch {
     /** The maximum size of a batch's records after decompression. Stored batches rely on it, so it cannot be lowered. */
     public static final int DECOMPRESSED_BYTES_MAX = 16 << 20;
 
-    private final ByteBuffer bytes;
+    /** The base offset in the log of a batch in which no record has a key. A producer must send 0. */
+    private static final long KEYLESS_MARK = -1;
 
-    private RecordBatch(ByteBuffer bytes) {
+    private final ByteBuffer bytes;
+    private final boolean markedKeyless;
+
+    private RecordBatch(ByteBuffer bytes, boolean markedKeyless) {
         this.bytes = bytes;
+        this.markedKeyless = markedKeyless;
     }
 
     /**
@@ -44,7 +50,9 @@ public final class RecordBatch {
         if (!isComplete(source)) {
             throw new IllegalArgumentException("truncated record batch of " + source.remaining() + " bytes");
         }
-        return new RecordBatch(source.slice(source.position(), declaredBytes(source)));
+        return new RecordBatch(
+                source.slice(source.position(), declaredBytes(source)),
+                source.getLong(source.position()) == KEYLESS_MARK);
     }
 
     /** Returns whether the buffer has a header at its position, and as many bytes as that header declares. */
@@ -68,6 +76,20 @@ public final class RecordBatch {
     /** Returns a view of the whole batch, which begins at index 0. */
     public ByteBuffer bytes() {
         return bytes.duplicate();
+    }
+
+    /** Returns this batch with a mark that no record has a key, so that searches by key need not decompress it. */
+    public RecordBatch withKeylessMark() {
+        return new RecordBatch(bytes, true);
+    }
+
+    public boolean mayHaveKeys() {
+        return !markedKeyless;
+    }
+
+    /** Writes the batch as the log stores it. */
+    public void writeTo(ByteBuffer target) {
+        target.putLong(markedKeyless ? KEYLESS_MARK : 0).put(bytes().position(LENGTH_POSITION));
     }
 
     public int sizeBytes() {
@@ -116,6 +138,20 @@ public final class RecordBatch {
     /** Returns a cursor before the first record. Each call decompresses the batch, which cannot fail for a stored one. */
     public RecordCursor cursor() {
         return cursor(new DecompressionBuffer(DECOMPRESSED_BYTES_MAX));
+    }
+
+    /** Passes each record's key, if it has one, to the action. The keys are valid until the buffer is used again. */
+    public void forEachKey(DecompressionBuffer buffer, Consumer<ByteBuffer> action) {
+        if (markedKeyless) {
+            return;
+        }
+        buffer.reset(DECOMPRESSED_BYTES_MAX);
+        for (RecordCursor cursor = cursor(buffer); cursor.next(); ) {
+            ByteBuffer key = cursor.key();
+            if (key != null) {
+                action.accept(key);
+            }
+        }
     }
 
     /** Like {@link #cursor()}, for a caller that keeps the cursor. A decoder can reserve many times the size of its output. */

@@ -24,8 +24,9 @@ public final class RecordBatchValidator {
     private final int valueBytesMax;
     private final long nowMillis;
     private final long decompressedBytesMax;
-    private final DecompressionBuffer buffer = new DecompressionBuffer(0);
+    private final DecompressionBuffer buffer = new DecompressionBuffer();
     private long decompressedBytes;
+    private boolean lastBatchHasKeys;
 
     /** @param decompressedBytesMax the limit for all batches together */
     public RecordBatchValidator(int batchBytesMax, int valueBytesMax, long nowMillis, long decompressedBytesMax) {
@@ -40,6 +41,11 @@ public final class RecordBatchValidator {
         return decompressedBytes;
     }
 
+    /** Returns whether any record has a key in the batch that {@link #validate} has just returned. */
+    public boolean lastBatchHasKeys() {
+        return lastBatchHasKeys;
+    }
+
     /**
      * Returns the batch to store. That is a view of the bytes, or a copy with a corrected header: some clients, such as
      * sarama, leave the highest timestamp to the broker.
@@ -49,9 +55,11 @@ public final class RecordBatchValidator {
     public RecordBatch validate(ByteBuffer bytes) {
         RecordBatch batch = validateHeader(bytes.slice());
         long maxTimestampMillis = -1;
+        lastBatchHasKeys = false;
         for (RecordCursor cursor = decompress(batch); cursor.next(); ) {
             requireAtMost(valueBytesMax, cursor.valueBytes(), "bytes in a value");
             maxTimestampMillis = Math.max(maxTimestampMillis, cursor.timestampMillis());
+            lastBatchHasKeys = lastBatchHasKeys || cursor.key() != null;
             while (cursor.nextHeader()) {
                 // The cursor checks each header.
             }

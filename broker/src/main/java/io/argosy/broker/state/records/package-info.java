@@ -6,7 +6,8 @@
  *
  * <pre>
  * field            offset  sizeBytes  meaning
- * baseOffset            0          8  0 in the log; a fetch fills it in
+ * baseOffset            0          8  a fetch fills it in. In the log 0, or from feature level 20 on -1 if no
+ *                                     record has a key
  * length                8          4  of the rest of the batch
  * leaderEpoch          12          4  ignored in the log; a fetch fills it in
  * format               16          1  2

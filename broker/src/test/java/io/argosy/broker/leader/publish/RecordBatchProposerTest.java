@@ -87,7 +87,25 @@ class RecordBatchProposerTest extends SendFixture {
         assertThat(part)
                 .isEqualTo(PublishRecords.parts(entries.get(0).payload()).get(2));
         assertThat(PublishRecords.decode(part.bytes()).batch().bytes())
-                .isEqualTo(TestRecordBatch.of("a", "b").bytes());
+                .isEqualTo(TestRecordBatch.of("a", "b").bytes().putLong(0, -1));
+    }
+
+    @Test
+    void onlyBatchesWithoutAnyKeyAreMarkedAndOnlyFromTheirFeatureLevel() {
+        TestRecordBatch keyless = TestRecordBatch.of("a").codec(RecordCodec.LZ4);
+        TestRecordBatch mixed =
+                TestRecordBatch.of("a").add(1, new byte[0], null).add(1, null, null);
+        request(keyless, mixed, keyless);
+        assertThat(lastEntry()).map(part -> part.batch().mayHaveKeys()).containsExactly(false, true, false);
+
+        leader = leaderAt(Feature.KEYLESS_BATCH_MARKS.level() - 1, TopicType.NORMAL);
+        request(keyless);
+        assertThat(lastEntry()).map(part -> part.batch().bytes()).containsExactly(keyless.bytes());
+    }
+
+    private List<PublishRecords> lastEntry() {
+        List<LogEntry> entries = leader.raft.entries();
+        return PublishRecords.decodeAll(entries.get(entries.size() - 1).payload());
     }
 
     @Test

@@ -39,6 +39,7 @@ import io.argosy.broker.state.message.RecordBatchExpander;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.records.RecordBatch;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
@@ -373,6 +374,27 @@ class MessageSearchTest {
             }
         }
         awaitIndex();
+    }
+
+    @Test
+    void recordsOfABatchThatIsMarkedKeylessAreNotRead() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        send("orders", 0, "k");
+        ByteBuffer undecodable =
+                TestRecordBatch.of("a").codec(RecordCodec.GZIP).bytes().putInt(RecordBatch.HEADER_BYTES, 0);
+        long index = leader.commit(new PublishRecords(
+                leader.nowMillis.get(),
+                topicId("orders"),
+                0,
+                0,
+                1,
+                RecordBatch.of(undecodable).withKeylessMark()));
+        logBytesPerIndexPart = leader.raft.status().logBytes();
+
+        await().untilAsserted(() -> assertThat(search().index().files().ranges().values())
+                .map(IndexedLogRange::toIndex)
+                .containsExactly(index));
+        assertThat(searchAllPages("orders", "k", false, 10)).containsExactly(id(0));
     }
 
     @Test
