@@ -130,6 +130,7 @@ setup_kafka_clients() {
     from_maven "kafka-java-$version" "$sources/java/pom.xml" "-Dkafka.version=$version"
   done
   from_maven kafka-spring "$sources/spring/pom.xml"
+  from_maven kafka-frameworks "$sources/frameworks/pom.xml"
   from_npm kafkajs "$sources/node"
   from_debian kcat usr/bin 'rdkafka|yajl|avro|jansson|snappy'
   local python=$tools/kafka-python packages=(python-confluent-kafka=2.14.0 kafka-python=2.3.0 python-snappy lz4 zstandard)

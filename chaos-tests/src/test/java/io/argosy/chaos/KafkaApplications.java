@@ -38,9 +38,9 @@ final class KafkaApplications {
     private static ProcessBuilder program(String name) throws IOException {
         return switch (name) {
             case "librdkafka" -> KafkaPrograms.python("with_librdkafka.py");
-            case "kcat" -> KafkaPrograms.kcat();
+            case "kcat" -> KafkaPrograms.kcat("kcat.sh");
             case "kafka-python" -> KafkaPrograms.python("with_kafka_python.py");
-            case "kafkajs" -> KafkaPrograms.kafkaJs();
+            case "kafkajs" -> KafkaPrograms.kafkaJs("application.js");
             case "spring" -> KafkaPrograms.java(name, "spring/Shop.java", "shop.Shop");
             case "tools" -> KafkaPrograms.tools();
             default -> KafkaPrograms.java(name, "java/Application.java", "Application");

@@ -31,18 +31,24 @@ final class KafkaPrograms {
         return withJava(new ProcessBuilder("bash", SOURCES + "/tools.sh"), ApacheKafka.classPath());
     }
 
+    static ProcessBuilder connectStandalone() {
+        return withJava(
+                new ProcessBuilder(JAVA_PROGRAMS + "/java", "org.apache.kafka.connect.cli.ConnectStandalone"),
+                installed("kafka-frameworks") + "/lib/*");
+    }
+
     static ProcessBuilder python(String script) {
         return new ProcessBuilder(installed("kafka-python") + "/bin/python", "-B", SOURCES + "/python/" + script);
     }
 
-    static ProcessBuilder kafkaJs() {
-        ProcessBuilder program = new ProcessBuilder("node", SOURCES + "/node/application.js");
+    static ProcessBuilder kafkaJs(String script) {
+        ProcessBuilder program = new ProcessBuilder("node", SOURCES + "/node/" + script);
         program.environment().put("NODE_PATH", installed("kafkajs") + "/node_modules");
         return program;
     }
 
-    static ProcessBuilder kcat() throws IOException {
-        ProcessBuilder program = new ProcessBuilder("bash", SOURCES + "/kcat.sh");
+    static ProcessBuilder kcat(String script) throws IOException {
+        ProcessBuilder program = new ProcessBuilder("bash", SOURCES + "/" + script);
         Path unpacked = TOOLS.resolve("kcat/usr");
         String path = prependToPath(program, unpacked.resolve("bin"));
         assumeTrue(

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.embedded.DevCluster.Hosts;
 import io.argosy.raft.RaftNode.BootstrapException;
+import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.testing.KafkaProbe;
+import io.argosy.wire.testing.LongRun;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -13,6 +17,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class DevClusterCreationTest {
 
@@ -34,6 +39,18 @@ final class DevClusterCreationTest {
         assertThatThrownBy(() -> EmbeddedGroupBootstrap.create(() -> TIMED_OUT_BOOTSTRAP, Duration.ZERO))
                 .isInstanceOf(ServerStartException.class)
                 .hasMessage("the broker group could not be created: replica 2 at 127.0.0.1:10922 did not answer");
+    }
+
+    @Test
+    @LongRun
+    void everyBootstrapServerAcceptsKafkaClientsOnceTheNewGroupsAreReady(@TempDir Path directory) {
+        try (DevCluster cluster = DevCluster.startOnFreePorts(directory, ports -> ports, FatalErrorHandler.HALT)) {
+            ConditionPoller.until("the new broker group", cluster::areNewGroupsReady);
+
+            assertThat(cluster.kafkaBootstrapServers().split(",", -1))
+                    .hasSize(3)
+                    .allSatisfy(KafkaProbe::assertResponds);
+        }
     }
 
     @Test
