@@ -125,7 +125,7 @@ final class BackupGuidesTest {
         assertThat(readOrders(Machines.DEV_MACHINE)).containsExactly("first");
     }
 
-    /** No other test runs blocks that name machines, so a new one must be added to a test of this class. */
+    /** Outside the Kafka guide, only this class runs blocks that name machines, so a new one must be added here. */
     @Test
     void everyGuideCodeBlockThatNamesAMachineIsRunByThisClass() throws IOException {
         List<Page.Block> followed = new ArrayList<>();
@@ -146,7 +146,7 @@ final class BackupGuidesTest {
         }
 
         for (String page : Manual.userPages()) {
-            if (!page.startsWith("docs/zh/")) {
+            if (!page.startsWith("docs/zh/") && !page.equals(KafkaGuideTest.PAGE)) {
                 assertThat(Page.read(page).blocks())
                         .filteredOn(block -> !block.machines().isEmpty())
                         .isSubsetOf(followed);
