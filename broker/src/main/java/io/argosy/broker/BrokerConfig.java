@@ -146,38 +146,34 @@ public record BrokerConfig(
     }
 
     public BrokerConfig withGroup(String other) {
-        return copyWith(other, replica, listen, tls, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
+        return copyWith(other, replica, listen, tls, raft, backup, kafkaLocalAdmin);
     }
 
     /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
-        return copyWith(group, replica, listen, tls, other, backup, acceptsKafkaClients, kafkaLocalAdmin);
+        return copyWith(group, replica, listen, tls, other, backup, kafkaLocalAdmin);
     }
 
     /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
-        return copyWith(group, replica, other, tls, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
+        return copyWith(group, replica, other, tls, raft, backup, kafkaLocalAdmin);
     }
 
     public BrokerConfig withTls(ServerTlsConfig other) {
-        return copyWith(group, replica, listen, other, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
+        return copyWith(group, replica, listen, other, raft, backup, kafkaLocalAdmin);
     }
 
     public BrokerConfig withBackup(BackupConfig other) {
-        return copyWith(group, replica, listen, tls, raft, other, acceptsKafkaClients, kafkaLocalAdmin);
-    }
-
-    public BrokerConfig withKafka(boolean accepted) {
-        return copyWith(group, replica, listen, tls, raft, backup, accepted, kafkaLocalAdmin);
+        return copyWith(group, replica, listen, tls, raft, other, kafkaLocalAdmin);
     }
 
     public BrokerConfig withKafkaLocalAdmin(boolean allowed) {
-        return copyWith(group, replica, listen, tls, raft, backup, acceptsKafkaClients, allowed);
+        return copyWith(group, replica, listen, tls, raft, backup, allowed);
     }
 
     /** Returns a copy with another replica ID, as after a disk replacement. Requires a configured host list. */
     BrokerConfig withReplica(int id) {
-        return copyWith(group, id, listen, tls, raft, backup, acceptsKafkaClients, kafkaLocalAdmin);
+        return copyWith(group, id, listen, tls, raft, backup, kafkaLocalAdmin);
     }
 
     private BrokerConfig copyWith(
@@ -187,7 +183,6 @@ public record BrokerConfig(
             ServerTlsConfig newTls,
             Raft newRaft,
             BackupConfig newBackup,
-            boolean newKafka,
             boolean newKafkaLocalAdmin) {
         return new BrokerConfig(
                 newGroup,
@@ -203,7 +198,7 @@ public record BrokerConfig(
                 connectionsPerAddress,
                 disconnectTimeout,
                 acceptsRemotingClients,
-                newKafka,
+                acceptsKafkaClients,
                 newKafkaLocalAdmin,
                 openTo,
                 newRaft,

@@ -286,7 +286,6 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             List.of(ports.namesrvAt(1)))
                     .withGroup(brokerGroupName(group))
                     .withTls(TLS_CONFIG)
-                    .withKafka(true)
                     .withKafkaLocalAdmin(true)
                     .withBackup(BackupConfig.toDirectory(
                             secretFile.resolveSibling("backup"),

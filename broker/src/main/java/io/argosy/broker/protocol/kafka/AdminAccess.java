@@ -91,7 +91,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
         if (!table.allows(userOf(call), wanted)) {
             return Optional.of(missingPermissionText(call, wanted));
         }
-        return table.signaturesExpire() && !call.connection().encrypted() && !local
+        return table.signaturesExpire() && !call.owner.login.isSecureChannel()
                 ? Optional.of("the request was sent in plaintext. Set security.protocol=SASL_SSL")
                 : Optional.empty();
     }

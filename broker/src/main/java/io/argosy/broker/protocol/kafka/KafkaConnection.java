@@ -116,8 +116,14 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             ReferenceCountUtil.release(message);
             return;
         }
-        inputBegan = true;
         input = ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(channel.alloc(), input, (ByteBuf) message);
+        // With remoting turned off, its clients arrive here. They must not be reported as faulty Kafka clients.
+        if (!inputBegan
+                && input.readableBytes() >= NonGrpcProtocol.DETECTION_BYTES
+                && !protocol.recognizes(input.slice())) {
+            closeNow();
+        }
+        inputBegan = true;
         advance();
     }
 

@@ -232,6 +232,14 @@ class KafkaConnectionTest {
         limits.sessionMemoryBudget().release(32 << 20);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"00000068000000647b", "000000680100006400"})
+    void remotingClientOfAPortWithoutRemotingIsClosedWithoutAReport(String start) {
+        client.sendBytes(HexFormat.of().parseHex(start));
+        assertThat(client.isClosedByBroker()).isTrue();
+        assertThat(rejections).isEmpty();
+    }
+
     @Test
     void stalledSenderIsDisconnected() {
         client.sendBytes(Arrays.copyOf(KafkaTestClient.frame(produce(1 << 20), 11, 0, ""), 100));
