@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.records.IdempotentProducerTable;
 import io.argosy.broker.state.records.RecordBatch;
@@ -46,12 +47,14 @@ public final class RecordBatchApplier implements CommandApplier {
         this.queues = queues;
         this.features = features;
         this.counters = counters;
-        this.producers = new IdempotentProducerTable(store, IdempotentProducerTable.ROWS_MAX);
+        this.producers = new IdempotentProducerTable(
+                store, IdempotentProducerTable.ROWS_MAX, () -> features.isOn(Feature.KAFKA_BROKER_GROUPS));
     }
 
     @Override
     public void reload(StateStore store) {
-        producers = new IdempotentProducerTable(store, IdempotentProducerTable.ROWS_MAX);
+        producers = new IdempotentProducerTable(
+                store, IdempotentProducerTable.ROWS_MAX, () -> features.isOn(Feature.KAFKA_BROKER_GROUPS));
     }
 
     @Override

@@ -6,14 +6,19 @@ import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.store.StoreWriteBuffer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
  * Remembers the last batches of each idempotent producer in each queue, and decides whether a batch is the next one, a
- * duplicate, or out of sequence. A row is deleted when it was unused for {@link #RETENTION}, or when it is the least
- * recently used one of a full table. The rows of deleted topics go the same way. Applier thread only.
+ * duplicate, or out of sequence. A row is deleted when it was unused for {@link #RETENTION}. A full table deletes the
+ * least recently used rows of the user that has the most, so one user cannot displace the producers of another. Rows that
+ * were last renewed below feature level 20 have no share row, and count as those of one further user. The rows of deleted
+ * topics get no special treatment. Applier thread only.
  *
  * <p>The rows are in {@link Family#RECENT_IDS}, big endian, with sizes in bytes. A row's <i>renewal</i> is the log entry
  * from which its age counts. Changing a limit, except for that of the cache, needs a new feature level.
@@ -24,6 +29,8 @@ import java.util.Map;
  *                                       sequence number (4), records (2), offset (8)
  * 0x84, renewal index (8), Key (32)     renewal time (8)
  * 0x85                                  number of rows 0x83 (4)
+ * 0x86, user hash (8), key of 0x84 (41) empty: the share row
+ * 0x87, user hash (8)                   number of the user's share rows (4)
  * </pre>
  */
 @SuppressWarnings("ByteBufferBackingArray") // Safe, because every buffer wraps a whole array.
@@ -47,6 +54,8 @@ public final class IdempotentProducerTable {
     private static final byte PRODUCER_ROW = (byte) 0x83;
     private static final byte RENEWAL_ROW = (byte) 0x84;
     private static final byte[] COUNT_KEY = {(byte) 0x85};
+    private static final byte SHARE_ROW = (byte) 0x86;
+    private static final byte SHARE_COUNT_ROW = (byte) 0x87;
     private static final int KEY_BYTES = 32;
     private static final int RENEWAL_TIME_POSITION = 8;
     private static final int EPOCH_POSITION = 16;
@@ -75,13 +84,32 @@ public final class IdempotentProducerTable {
             return appendTo(ByteBuffer.allocate(9 + KEY_BYTES).put(RENEWAL_ROW).putLong(logIndex));
         }
 
+        private byte[] ofShareRow(long logIndex) {
+            return userKey(SHARE_ROW, userHash, ofRenewalRow(logIndex));
+        }
+
         private byte[] appendTo(ByteBuffer prefix) {
             prefix.putInt(topicId).putInt(queueId).putLong(topicNameHash);
             return prefix.putLong(userHash).putLong(producerId).array();
         }
     }
 
+    /** The share rows of one user. */
+    private static final class Share {
+        final long userHash;
+        int rowCount;
+
+        /** A lower bound, like that of the whole table. */
+        long oldestRenewalIndex;
+
+        Share(long userHash) {
+            this.userHash = userHash;
+        }
+    }
+
     private final StateStore store;
+    private final BooleanSupplier sharesEnabled;
+    private final Map<Long, Share> shares = new HashMap<>();
     private final int rowsMax;
     private final StoreWriteBuffer renewalWrites = new StoreWriteBuffer(Family.RECENT_IDS);
 
@@ -97,37 +125,107 @@ public final class IdempotentProducerTable {
     private Map<Key, byte[]> changedRows = new HashMap<>();
 
     private int rowCount;
+    private int shareRowCount;
 
     // Lower bounds for the oldest renewal. They only avoid scans that would find nothing, or only tombstones.
     private long oldestRenewalIndex;
     private long oldestRenewalMillis = Long.MIN_VALUE;
 
-    public IdempotentProducerTable(StateStore store, int rowsMax) {
+    public IdempotentProducerTable(StateStore store, int rowsMax, BooleanSupplier sharesEnabled) {
+        this.sharesEnabled = sharesEnabled;
         this.store = store;
         this.rowsMax = rowsMax;
         this.rowCount = store.get(Family.RECENT_IDS, COUNT_KEY)
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(0);
+        store.scan(Family.RECENT_IDS, new byte[] {SHARE_COUNT_ROW}, new byte[] {SHARE_COUNT_ROW + 1}, (key, value) -> {
+            Share share = shares.computeIfAbsent(ByteBuffer.wrap(key).getLong(1), Share::new);
+            share.rowCount = ByteBuffer.wrap(value).getInt();
+            shareRowCount += share.rowCount;
+            return true;
+        });
     }
 
     /** Deletes expired rows, and makes space for the batches of a log entry. Call it before the entry's first batch. */
     public void deleteOldRows(long nowMillis, int batchCount) {
         long expiredBeforeMillis = nowMillis - RETENTION.toMillis() - RENEWAL_MILLIS;
-        if (rowCount == 0 || (oldestRenewalMillis >= expiredBeforeMillis && rowCount + batchCount <= rowsMax)) {
-            return;
+        int keptRowsMax = rowsMax - batchCount;
+        int largestShare = rowCount > keptRowsMax && !shares.isEmpty() ? largestShare().rowCount : 0;
+        // The rows without a share row are the oldest ones.
+        BooleanSupplier deletesOldest = () -> oldestRenewalMillis < expiredBeforeMillis
+                || (rowCount > keptRowsMax && rowCount - shareRowCount > largestShare);
+        if (rowCount > 0 && deletesOldest.getAsBoolean()) {
+            int rowsLeftMin = rowCount - batchCount - EXTRA_DELETIONS;
+            store.scan(Family.RECENT_IDS, Key.LOWEST.ofRenewalRow(oldestRenewalIndex), COUNT_KEY, (key, value) -> {
+                ByteBuffer renewal = ByteBuffer.wrap(key).position(1);
+                oldestRenewalIndex = renewal.getLong();
+                oldestRenewalMillis = ByteBuffer.wrap(value).getLong();
+                if (!deletesOldest.getAsBoolean()) {
+                    return false;
+                }
+                delete(Key.read(renewal), oldestRenewalIndex);
+                return rowCount > rowsLeftMin;
+            });
         }
-        int rowsLeftMin = rowCount - batchCount - EXTRA_DELETIONS;
-        store.scan(Family.RECENT_IDS, Key.LOWEST.ofRenewalRow(oldestRenewalIndex), COUNT_KEY, (key, value) -> {
-            ByteBuffer renewal = ByteBuffer.wrap(key).position(1);
-            oldestRenewalIndex = renewal.getLong();
-            oldestRenewalMillis = ByteBuffer.wrap(value).getLong();
-            if (oldestRenewalMillis >= expiredBeforeMillis && rowCount + batchCount <= rowsMax) {
-                return false;
+        for (int users = shares.size(); users > 0 && rowCount > keptRowsMax; users--) {
+            shrink(largestShare(), keptRowsMax);
+        }
+    }
+
+    private Share largestShare() {
+        return Collections.max(
+                shares.values(),
+                Comparator.<Share>comparingInt(share -> share.rowCount).thenComparingLong(share -> share.userHash));
+    }
+
+    private void shrink(Share share, int keptRowsMax) {
+        byte[] from = userKey(SHARE_ROW, share.userHash, Key.LOWEST.ofRenewalRow(share.oldestRenewalIndex));
+        store.scan(Family.RECENT_IDS, from, userKey(SHARE_ROW, share.userHash, COUNT_KEY), (shareKey, empty) -> {
+            ByteBuffer renewal = ByteBuffer.wrap(shareKey).position(shareKey.length - KEY_BYTES - Long.BYTES);
+            share.oldestRenewalIndex = renewal.getLong();
+            Key key = Key.read(renewal);
+            // The store still has the rows that expired in this entry.
+            if (find(key).length > 0) {
+                delete(key, share.oldestRenewalIndex);
             }
-            renewalWrites.delete(key);
-            changedRows.put(Key.read(renewal), NO_ROW);
-            return --rowCount > rowsLeftMin;
+            return rowCount > keptRowsMax;
         });
+    }
+
+    private void delete(Key key, long renewalIndex) {
+        deleteRenewal(key, renewalIndex);
+        changedRows.put(key, NO_ROW);
+        rowCount--;
+    }
+
+    private void deleteRenewal(Key key, long renewalIndex) {
+        renewalWrites.delete(key.ofRenewalRow(renewalIndex));
+        byte[] shareKey = key.ofShareRow(renewalIndex);
+        if (shareRowCount == rowCount || store.get(Family.RECENT_IDS, shareKey).isPresent()) {
+            renewalWrites.delete(shareKey);
+            countShareRows(key.userHash, -1);
+        }
+    }
+
+    private void countShareRows(long userHash, int change) {
+        Share share = shares.computeIfAbsent(userHash, Share::new);
+        share.rowCount += change;
+        shareRowCount += change;
+        byte[] key = userKey(SHARE_COUNT_ROW, userHash);
+        if (share.rowCount == 0) {
+            shares.remove(userHash);
+            renewalWrites.delete(key);
+        } else {
+            renewalWrites.put(key, ByteBuffer.allocate(4).putInt(share.rowCount).array());
+        }
+    }
+
+    private static byte[] userKey(byte kind, long userHash, byte... rest) {
+        return ByteBuffer.allocate(9 + rest.length)
+                .put(kind)
+                .putLong(userHash)
+                .put(rest)
+                .array();
     }
 
     /** Decides about a batch. If the result is {@link Status#STORED}, the caller must append it at {@code nextOffset}. */
@@ -175,13 +273,17 @@ public final class IdempotentProducerTable {
 
     private void renew(Key key, ByteBuffer row, long logIndex, long nowMillis) {
         if (row.hasRemaining()) {
-            renewalWrites.delete(key.ofRenewalRow(row.getLong(0)));
+            deleteRenewal(key, row.getLong(0));
         } else {
             rowCount++;
         }
         renewalWrites.put(
                 key.ofRenewalRow(logIndex),
                 ByteBuffer.allocate(8).putLong(nowMillis).array());
+        if (sharesEnabled.getAsBoolean()) {
+            renewalWrites.put(key.ofShareRow(logIndex), new byte[0]);
+            countShareRows(key.userHash, 1);
+        }
     }
 
     private byte[] find(Key key) {

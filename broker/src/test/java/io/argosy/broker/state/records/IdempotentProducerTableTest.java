@@ -10,6 +10,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IdempotentProducerTableTest {
     private static final int ROWS_MAX = 4;
@@ -18,10 +20,12 @@ class IdempotentProducerTableTest {
 
     private final Replica replica = new Replica();
     private long nowMillis;
+    private boolean sharesEnabled;
+    private long user;
 
     private final class Replica {
         final InMemoryStateStore store = new InMemoryStateStore();
-        IdempotentProducerTable table = new IdempotentProducerTable(store, ROWS_MAX);
+        IdempotentProducerTable table = new IdempotentProducerTable(store, ROWS_MAX, () -> sharesEnabled);
         long logIndex;
         long nextOffset;
 
@@ -31,7 +35,7 @@ class IdempotentProducerTableTest {
                     .bytes()
                     .putInt(RecordBatch.COUNT_POSITION, count));
             table.deleteOldRows(nowMillis, 1);
-            var key = new IdempotentProducerTable.Key(1, 0, 0, 0, producer);
+            var key = new IdempotentProducerTable.Key(1, 0, 0, user, producer);
             RecordBatchOutcome outcome = table.admit(key, header, nextOffset, ++logIndex, nowMillis);
             nextOffset += outcome.status() == Status.STORED ? count : 0;
             if (table.mustWrite()) {
@@ -132,20 +136,51 @@ class IdempotentProducerTableTest {
         assertThat(send(100, 0, 1)).isEqualTo(Status.UNKNOWN_PRODUCER);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void userWithManyProducersDisplacesOnlyItsOwn(boolean firstRowHasShare) {
+        sharesEnabled = firstRowHasShare;
+        send(1, 0, 0);
+        sharesEnabled = true;
+        user = -1;
+        for (int i = 0; i < 3 * ROWS_MAX; i++) {
+            send(100 + i, 0, 0);
+        }
+        assertThat(send(100, 0, 1)).isEqualTo(Status.UNKNOWN_PRODUCER);
+        user = 0;
+        assertThat(send(1, 0, 1)).isEqualTo(Status.STORED);
+    }
+
     @Test
-    void restartsAndTheBatchingOfEntriesChangeNothing() {
+    void tableThatWasFullBeforeTheUpgradeMakesRoomForUsers() {
+        for (int i = 0; i < ROWS_MAX; i++) {
+            send(100 + i, 0, 0);
+        }
+        sharesEnabled = true;
+        send(1, 0, 0);
+        assertThat(send(1, 0, 1)).isEqualTo(Status.STORED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1000})
+    void restartsAndTheBatchingOfEntriesChangeNothing(int upgradeAt) {
         Replica restarting = new Replica();
         Random random = new Random(1);
         for (int i = 0; i < 2000; i++) {
             nowMillis += random.nextLong(random.nextInt(10) == 0 ? RETENTION : MINUTE / 4);
             int producer = random.nextInt(ROWS_MAX + 1);
+            user = producer % 3 - 1;
+            sharesEnabled = i >= upgradeAt;
             int epoch = random.nextInt(5) / 4;
             int sequence = random.nextInt(3);
             assertThat(restarting.apply(producer, epoch, sequence, 1))
                     .isEqualTo(replica.apply(producer, epoch, sequence, 1));
             restarting.write();
-            restarting.table = new IdempotentProducerTable(restarting.store, ROWS_MAX);
+            restarting.table = new IdempotentProducerTable(restarting.store, ROWS_MAX, () -> sharesEnabled);
         }
         assertThat(restarting.rows()).isEqualTo(replica.rows());
+        nowMillis += 2 * RETENTION;
+        send(1, 0, 1);
+        assertThat(replica.rows()).containsExactly("85=00000000");
     }
 }
