@@ -11,6 +11,7 @@ import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ListChangesRequest;
+import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.MessagingServiceGrpc;
@@ -63,7 +64,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class KafkaAdmissionTest {
     private static final String SECRET = "a-secret-of-all-users";
     private static final String TOPIC = ClientRequests.TOPIC.getName();
-    private static final Duration VALIDITY = Duration.ofDays(1);
+    private static final Duration VALIDITY = Duration.ofDays(20 * 365);
+    private static final Instant ISSUED = Instant.parse("2025-01-01T00:00:00Z");
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /** Whom a Kafka client counts as. */
@@ -110,7 +112,7 @@ final class KafkaAdmissionTest {
     @TempDir
     private Path directory;
 
-    private final CertificateAuthority authority = CertificateAuthority.create(Instant.now(), VALIDITY, RANDOM);
+    private final CertificateAuthority authority = CertificateAuthority.create(ISSUED, VALIDITY, RANDOM);
     private ClusterSettings.Builder settings = ClusterSettings.newBuilder();
     private long settingsVersion;
 
@@ -245,8 +247,14 @@ final class KafkaAdmissionTest {
         var headers = new Metadata();
         headers.put(ClientHeaders.CLIENT_ID, client.name());
         if (!client.user.isEmpty()) {
-            String date =
-                    Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replaceAll("[-:]", "");
+            // A signature needs a recent date; this is when access control was last turned on.
+            long recentMillis = server.adminChannel()
+                    .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                    .getSinceMillis();
+            String date = Instant.ofEpochMilli(recentMillis)
+                    .truncatedTo(ChronoUnit.SECONDS)
+                    .toString()
+                    .replaceAll("[-:]", "");
             String signature =
                     HexFormat.of().formatHex(Hmac.SHA1.sign(client.secret.getBytes(UTF_8), date.getBytes(UTF_8)));
             headers.put(ClientHeaders.DATE_TIME, date);
@@ -284,7 +292,7 @@ final class KafkaAdmissionTest {
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
         if (!client.certificateUser.isEmpty()) {
-            var issued = authority.issueForUser(client.certificateUser, Instant.now(), VALIDITY, RANDOM);
+            var issued = authority.issueForUser(client.certificateUser, ISSUED, VALIDITY, RANDOM);
             store.setKeyEntry("user", issued.key(), new char[0], new X509Certificate[] {issued.certificate()});
         }
         var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
@@ -293,7 +301,7 @@ final class KafkaAdmissionTest {
     }
 
     private FileConfiguredBroker start(String setting) throws Exception {
-        var own = authority.issueForServer("localhost", Instant.now(), VALIDITY, RANDOM);
+        var own = authority.issueForServer("localhost", ISSUED, VALIDITY, RANDOM);
         var server = new FileConfiguredBroker(
                 directory,
                 setting,
