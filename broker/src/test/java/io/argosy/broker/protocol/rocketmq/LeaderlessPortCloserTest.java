@@ -162,6 +162,19 @@ final class LeaderlessPortCloserTest {
     }
 
     @Test
+    void portOpensIfTheReplicaCatchesUpBetweenTheTwoQueriesOfOneCheck() throws Exception {
+        restartWithUnknownLag();
+        catchUp.caughtUp = true;
+        leadership.becomeFollower(1, 2);
+        timers.advance(Duration.ofSeconds(1));
+
+        catchUp.mayBeFarBehind = false;
+        timers.advance(Duration.ofMillis(100));
+
+        assertThat(portCloser.isOpen()).isTrue();
+    }
+
+    @Test
     void startingReplicaOpensItsPortWhenItIsElected() throws Exception {
         restartWithUnknownLag();
 
