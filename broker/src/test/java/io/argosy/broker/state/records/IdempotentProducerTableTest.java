@@ -169,7 +169,7 @@ class IdempotentProducerTableTest {
         for (int i = 0; i < 2000; i++) {
             nowMillis += random.nextLong(random.nextInt(10) == 0 ? RETENTION : MINUTE / 4);
             int producer = random.nextInt(ROWS_MAX + 1);
-            user = producer % 3 - 1;
+            user = producer % 3 - 1L;
             sharesEnabled = i >= upgradeAt;
             int epoch = random.nextInt(5) / 4;
             int sequence = random.nextInt(3);
