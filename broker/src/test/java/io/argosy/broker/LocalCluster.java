@@ -213,7 +213,7 @@ final class LocalCluster implements AutoCloseable {
                 directory.resolve(name),
                 secretFile,
                 List.of(namesrv.registrationAddress()));
-        Broker broker = Broker.start(config.withGroup(name), FAIL_LOUDLY);
+        Broker broker = Broker.start(config.withGroup(name).withKafkaLocalAdmin(true), FAIL_LOUDLY);
         otherGroupBrokers.add(broker);
         broker.node().bootstrap().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         awaitReady(List.of(broker));

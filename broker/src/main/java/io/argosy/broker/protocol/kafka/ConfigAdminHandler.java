@@ -54,8 +54,10 @@ record ConfigAdminHandler(AdminExchange exchange) {
         return retentionMillis(host, name).thenApply(configsIn(host)::ofTopic);
     }
 
+    /** Asks the leader, because the lookup on a follower waits only for changes that affect routes. */
     private CompletableFuture<Long> retentionMillis(BrokerGroup host, String topic) {
-        if (host.name().equals(exchange.services.group())) {
+        if (host.name().equals(exchange.services.group())
+                && exchange.services.leadership().view().isLeader()) {
             return completedFuture(exchange.services
                     .topics()
                     .topic(topic)
@@ -63,7 +65,11 @@ record ConfigAdminHandler(AdminExchange exchange) {
                     .retention()
                     .toMillis());
         }
-        var request = DescribeTopicRequest.newBuilder().setName(topic).build();
+        // A follower forwards this request only if it asks for something that the leader alone knows.
+        var request = DescribeTopicRequest.newBuilder()
+                .setName(topic)
+                .setWithClients(true)
+                .build();
         return exchange.send(host, AdminGrpc.getDescribeTopicMethod(), request, AdminExchange::topicError)
                 .thenApply(response -> response.getTopic().getRetentionMillis());
     }
