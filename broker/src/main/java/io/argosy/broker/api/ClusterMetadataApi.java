@@ -1,5 +1,6 @@
 package io.argosy.broker.api;
 
+import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -74,8 +75,11 @@ public interface ClusterMetadataApi {
      */
     record Replicas(String brokerGroup, Optional<Leader> leader, List<Node> liveNodes, List<Node> offlineNodes) {}
 
-    /** @param coordinator the replica that coordinates all consumer groups */
-    record Cluster(Replicas own, List<Replicas> others, Optional<Node> coordinator) {
+    /**
+     * @param coordinator the replica that coordinates all consumer groups
+     * @param routes the same broker groups as they describe themselves, which can be newer than the routes of the name servers
+     */
+    record Cluster(Replicas own, List<Replicas> others, Optional<Node> coordinator, List<BrokerGroup> routes) {
 
         /** Returns the leader of this broker group. */
         public Optional<Leader> leader() {

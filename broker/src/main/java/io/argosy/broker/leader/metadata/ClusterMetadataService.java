@@ -210,7 +210,8 @@ public final class ClusterMetadataService implements ClusterMetadataApi {
             return new Cluster(
                     own,
                     List.copyOf(others.values()),
-                    coordinator.flatMap(Replicas::leader).map(Leader::node));
+                    coordinator.flatMap(Replicas::leader).map(Leader::node),
+                    groups);
         }
 
         List<String> topicsToCreate(Caller caller, TopicQuery query) {

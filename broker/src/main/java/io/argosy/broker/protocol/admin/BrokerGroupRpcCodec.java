@@ -25,6 +25,7 @@ import io.argosy.proto.v1.RoutedReplica;
 import io.argosy.proto.v1.SurveyBrokerGroupRequest;
 import io.argosy.proto.v1.SurveyBrokerGroupResponse;
 import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
 import java.util.HashMap;
@@ -66,12 +67,16 @@ final class BrokerGroupRpcCodec {
         group.autoCreatedTopicQueueCount()
                 .ifPresent(
                         count -> routes.getAutoCreateBuilder().setEnabled(true).setQueueCount(count));
-        group.replicas()
-                .forEach(replica -> routes.addReplicasBuilder()
-                        .getAddressBuilder()
-                        .setReplicaId(replica.id())
-                        .setClientHost(replica.clientHost())
-                        .setClientPort(replica.clientPort()));
+        for (Replica replica : group.replicas()) {
+            HostPort admin = HostPort.parse(replica.adminAddress());
+            routes.addReplicasBuilder()
+                    .getAddressBuilder()
+                    .setReplicaId(replica.id())
+                    .setClientHost(replica.clientHost())
+                    .setClientPort(replica.clientPort())
+                    .setAdminHost(admin.host())
+                    .setAdminPort(admin.port());
+        }
         report.topics()
                 .orElse(Map.of())
                 .forEach((name, topic) -> response.addTopicsBuilder()
@@ -147,8 +152,12 @@ final class BrokerGroupRpcCodec {
         GroupRoutes routes = response.getGroup();
         List<Replica> replicas = routes.getReplicasList().stream()
                 .map(RoutedReplica::getAddress)
-                .map(address ->
-                        new Replica(address.getReplicaId(), address.getClientHost(), address.getClientPort(), "", true))
+                .map(address -> new Replica(
+                        address.getReplicaId(),
+                        address.getClientHost(),
+                        address.getClientPort(),
+                        new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
+                        true))
                 .toList();
         Map<String, HostedTopic> topics = new HashMap<>();
         response.getTopicsList()

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
 import io.argosy.broker.state.group.GroupGeneration;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -45,11 +47,11 @@ record GroupAdminHandler(AdminExchange exchange) {
 
     /** Clients ask every node, and concatenate the lists. */
     CompletableFuture<ListGroups.Response> list(ListGroups.Request request) {
-        return exchange.after(exchange.services.metadata().describeCluster(), cluster -> {
+        return withCluster(cluster -> {
                     if (cluster.coordinator().isEmpty()) {
                         throw exchange.retriable("no replica coordinates the consumer groups; try again");
                     }
-                    return findGroups(Optional.empty());
+                    return findGroups(cluster, Optional.empty());
                 })
                 .handle((groups, failure) -> {
                     if (failure == null) {
@@ -64,6 +66,10 @@ record GroupAdminHandler(AdminExchange exchange) {
                                     KafkaError.COORDINATOR_NOT_AVAILABLE, AdminRejection.from(failure).reason),
                             List.of());
                 });
+    }
+
+    private <V> CompletableFuture<V> withCluster(Function<Cluster, CompletableFuture<V>> next) {
+        return exchange.after(exchange.services.metadata().describeCluster(), next);
     }
 
     private List<ListGroups.Group> select(ListGroups.Request request, Map<String, GroupGeneration> groups) {
@@ -93,7 +99,8 @@ record GroupAdminHandler(AdminExchange exchange) {
     }
 
     /** Finds the named consumer groups, or all of them. The result is empty if this replica is not the coordinator. */
-    private CompletableFuture<Optional<Map<String, GroupGeneration>>> findGroups(Optional<Set<String>> names) {
+    private CompletableFuture<Optional<Map<String, GroupGeneration>>> findGroups(
+            Cluster cluster, Optional<Set<String>> names) {
         return exchange.after(exchange.services.api().groups().inspect(names), coordinated -> {
             if (coordinated.isEmpty()) {
                 return completedFuture(coordinated);
@@ -101,8 +108,8 @@ record GroupAdminHandler(AdminExchange exchange) {
             Map<String, GroupGeneration> groups = new ConcurrentSkipListMap<>(coordinated.get());
             boolean complete = names.filter(groups.keySet()::containsAll).isPresent();
             // As in Kafka, a list lacks the consumer groups of unavailable brokers.
-            var lookups = exchange.services.routes().remoteBrokerGroups().stream()
-                    .filter(other -> !complete && (other.available() || names.isPresent()))
+            var lookups = otherBrokerGroups(cluster).stream()
+                    .filter(other -> !complete && (responds(other, cluster) || names.isPresent()))
                     .map(other -> forEachGroupIn(other, "", name -> groups.putIfAbsent(name, GroupGeneration.NONE)));
             return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
                     .thenApply(done -> {
@@ -110,6 +117,21 @@ record GroupAdminHandler(AdminExchange exchange) {
                         return Optional.of(groups);
                     });
         });
+    }
+
+    /** The name servers can lack a new broker group, and the cluster's description one that is down. */
+    private List<BrokerGroup> otherBrokerGroups(Cluster cluster) {
+        Map<String, BrokerGroup> byName = new TreeMap<>();
+        exchange.services.routes().remoteBrokerGroups().forEach(group -> byName.put(group.name(), group));
+        cluster.routes().forEach(group -> byName.put(group.name(), group));
+        byName.remove(exchange.services.group());
+        return List.copyOf(byName.values());
+    }
+
+    private static boolean responds(BrokerGroup group, Cluster cluster) {
+        return cluster.others().stream()
+                .anyMatch(other -> other.brokerGroup().equals(group.name())
+                        && other.leader().isPresent());
     }
 
     private CompletableFuture<EmptyResult> forEachGroupIn(BrokerGroup other, String after, Consumer<String> action) {
@@ -133,9 +155,10 @@ record GroupAdminHandler(AdminExchange exchange) {
 
     /** Starts one lookup for all names that the caller may see, and returns the access to its result. */
     private Function<String, CompletableFuture<Optional<GroupGeneration>>> lookUp(List<String> names) {
-        var found = findGroups(Optional.of(names.stream()
+        Set<String> visible = names.stream()
                 .filter(name -> exchange.access.mayDescribe(exchange.call, Resource.GROUP, name))
-                .collect(Collectors.toSet())));
+                .collect(Collectors.toSet());
+        var found = withCluster(cluster -> findGroups(cluster, Optional.of(visible)));
         return name -> found.thenApply(groups ->
                 Optional.ofNullable(groups.orElseThrow(() -> exchange.retriable("another replica is the coordinator"))
                         .get(name)));
@@ -205,18 +228,20 @@ record GroupAdminHandler(AdminExchange exchange) {
                         name -> {
                             exchange.access.requireManage(
                                     exchange.call, Resource.GROUP, name, "deleting a consumer group");
-                            return groups.apply(name).thenCompose(found -> delete(name, require(name, found)));
+                            return groups.apply(name)
+                                    .thenCompose(found ->
+                                            withCluster(cluster -> delete(name, require(name, found), cluster)));
                         },
                         (name, rejection) -> new DeleteGroups.Result(name, rejection.error))
                 .thenApply(results -> new DeleteGroups.Response(0, results));
     }
 
-    private CompletableFuture<DeleteGroups.Result> delete(String name, GroupGeneration group) {
+    private CompletableFuture<DeleteGroups.Result> delete(String name, GroupGeneration group, Cluster cluster) {
         if (!group.members().isEmpty()) {
             throw hasMembers(name);
         }
-        List<BrokerGroup> others = exchange.services.routes().remoteBrokerGroups();
-        if (!others.stream().allMatch(BrokerGroup::available)) {
+        List<BrokerGroup> others = otherBrokerGroups(cluster);
+        if (!others.stream().allMatch(other -> responds(other, cluster))) {
             throw exchange.retriable(
                     "an unavailable broker group may have offsets of consumer group " + name + "; try again");
         }

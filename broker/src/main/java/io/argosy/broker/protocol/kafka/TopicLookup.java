@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.ClusterMetadataApi.Description;
+import io.argosy.broker.api.ClusterMetadataApi.Replicas;
 import io.argosy.broker.api.ClusterMetadataApi.Topic;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.wire.name.ResourceNames;
@@ -30,7 +31,7 @@ final class TopicLookup {
     TopicLookup(AdminExchange exchange, Description description) {
         this.exchange = exchange;
         this.cluster = description.cluster();
-        this.brokerGroups = exchange.services.routes().allBrokerGroups();
+        this.brokerGroups = cluster.routes();
         for (Topic topic : description.topics()) {
             topic.name().ifPresent(name -> byName.put(name, topic));
             topic.uuid().ifPresent(id -> byId.put(id, topic));
@@ -82,12 +83,10 @@ final class TopicLookup {
         };
     }
 
-    /** A topic's ID starts like the UUID of its broker group. */
     private BrokerGroup hostOf(Topic topic) {
-        Optional<Long> prefix = topic.uuid().map(UUID::getMostSignificantBits);
+        Optional<String> host = topic.host().map(Replicas::brokerGroup);
         return brokerGroups.stream()
-                .filter(group ->
-                        group.groupUuid().map(UUID::getMostSignificantBits).equals(prefix))
+                .filter(group -> host.equals(Optional.of(group.name())))
                 .findFirst()
                 .orElseThrow(() -> exchange.retriable("the topic's broker group is unavailable; try again"));
     }
