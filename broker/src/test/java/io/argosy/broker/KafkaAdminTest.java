@@ -130,6 +130,7 @@ final class KafkaAdminTest {
         "retention.bytes, 1000",
         "max.message.bytes, 1000",
         "min.insync.replicas, 2",
+        "remote.storage.enable, true",
         "segment.ms, soon",
         "replication.factor, 1"
     })
@@ -143,7 +144,8 @@ final class KafkaAdminTest {
         var defaults = kafka.settings(resource("existing"));
         kafka.create(topic("configured", 1).configs(defaults), false).get();
         kafka.set("configured", Map.of(RETENTION, ONE_DAY), false).get();
-        kafka.set("configured", Map.of("segment.bytes", "50000000"), false).get();
+        kafka.set("configured", Map.of("segment.bytes", "50000000", "remote.storage.enable", "false"), false)
+                .get();
         assertThat(kafka.settings(resource("configured")))
                 .containsEntry(RETENTION, ONE_DAY)
                 .doesNotContainKey("segment.bytes");

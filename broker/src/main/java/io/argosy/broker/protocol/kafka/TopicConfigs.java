@@ -86,6 +86,12 @@ record TopicConfigs(DelegatedAdmin admin, int replicas) {
                     "CreateTime",
                     "records keep the producer's timestamp"),
             new Config(
+                    "remote.storage.enable",
+                    "remote.log.storage.system.enable",
+                    BOOLEAN,
+                    false,
+                    "Argosy does not support Kafka's tiered storage"),
+            new Config(
                     "retention.bytes", "log.retention.bytes", LONG, -1, "all topics share one log and its size limit"),
             new Config(
                     "unclean.leader.election.enable",
@@ -213,7 +219,7 @@ record TopicConfigs(DelegatedAdmin admin, int replicas) {
                         value,
                         TopicLimits.RETENTION_MIN.toMillis(),
                         TopicLimits.RETENTION_MAX.toMillis(),
-                        "unlimited retention is not supported"));
+                        "neither purging a topic nor unlimited retention is supported"));
             } else if (name.equals(MIN_IN_SYNC)) {
                 number(name, value, 1, majority(), "every write waits for a majority of the replicas");
             } else if (FLUSH.contains(name) && !admin.flushesSynchronously()) {
