@@ -14,6 +14,7 @@ import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.testing.LongRun;
@@ -123,6 +124,26 @@ final class KafkaAdminPermissionsTest {
                     .contains("app create topic topic:a%orders", "operator delete group group:a%billing");
             await().untilAsserted(() -> assertThat(auditEvents(server.adminChannel(), NoteKind.NOTE_KIND_REFUSED))
                     .contains("app delete topics topic:a%orders"));
+        }
+    }
+
+    @Test
+    void logModeListsThePermissionsThatDescriptionsWillNeed() throws Exception {
+        try (var server = new FileConfiguredBroker(directory)) {
+            setUsers(server, AccessMode.ACCESS_MODE_LOG);
+            try (var app = KafkaAdminClient.logIn(server.broker, "app", SECRET)) {
+                app.admin()
+                        .describeConsumerGroups(List.of("a%own", "b%foreign", "invalid name"))
+                        .all()
+                        .get();
+                assertThat(app.sizes()).isNotEmpty();
+            }
+            assertThat(server.adminChannel()
+                            .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                            .getRightsList())
+                    .extracting(missing -> missing.getAction() + " " + missing.getResource())
+                    .containsExactlyInAnyOrder(
+                            "GRANTED_ACTION_DESCRIBE group:b%foreign", "GRANTED_ACTION_DESCRIBE cluster");
         }
     }
 

@@ -22,6 +22,9 @@ import java.util.function.Consumer;
  */
 public final class AccessAuditor {
 
+    /** Stands for a client without a user, because the empty name means the cluster secret. No user can have this name. */
+    public static final String ANONYMOUS = "(anonymous)";
+
     private static final Duration REPEAT_INTERVAL = Duration.ofHours(1);
 
     /** How often to clean up the in-memory list of recent audit events, which is used to suppress duplicates. */
@@ -157,7 +160,9 @@ public final class AccessAuditor {
     }
 
     private void emit(NoteKind kind, PassedOnBy by, String action, String resource, String details) {
-        String caller = by.getUser().isEmpty() ? HostPortFormat.host(by.getAddress()) : by.getUser();
+        String caller = by.getUser().isEmpty() || by.getUser().equals(ANONYMOUS)
+                ? HostPortFormat.host(by.getAddress())
+                : by.getUser();
         long now = clock.millis();
         int count;
         synchronized (recentByKind) {

@@ -389,7 +389,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     public Optional<BrokerError> routeLookupError(Caller caller, String topic) {
         AccessTable now = table;
         String user = caller.identity().user();
-        if (now.isAccessControlOff() || now.isAuthorizationLogOnly() || hasAnyPermission(now, user, topic)) {
+        if (now.isAccessControlOff()
+                || now.isAuthorizationLogOnly()
+                || hasAnyPermission(now, user, Resource.TOPIC, topic)) {
             return Optional.empty();
         }
         AccessPermission read = AccessPermission.forAction(Action.SUBSCRIBE, Resource.TOPIC, topic);
@@ -412,16 +414,16 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AccessTable now = table;
         if (now.isAccessControlOff()
                 || now.isAuthorizationLogOnly()
-                || hasAnyPermission(now, caller.identity().user(), topic)) {
+                || hasAnyPermission(now, caller.identity().user(), Resource.TOPIC, topic)) {
             return identityError(caller.identity());
         }
         return Optional.of(
                 permissionDeniedError(caller, AccessPermission.forAction(Action.DESCRIBE, Resource.TOPIC, topic)));
     }
 
-    private static boolean hasAnyPermission(AccessTable table, String user, String topic) {
+    public static boolean hasAnyPermission(AccessTable table, String user, Resource resource, String name) {
         return Arrays.stream(Action.values())
-                .anyMatch(action -> table.allows(user, AccessPermission.forAction(action, Resource.TOPIC, topic)));
+                .anyMatch(action -> table.allows(user, AccessPermission.forAction(action, resource, name)));
     }
 
     /** Returns an error if every operation would be denied. Call this before allocating state for the client. */

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.metadata;
 
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.leader.access.AccessAuditor;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -72,8 +73,7 @@ public final class TopicPinner {
 
     /** Returns a future of the event's number, which completes only if the event is stored. */
     private CompletableFuture<Long> recordEvent(Caller caller, TopicView topic) {
-        // In the audit log, an empty user stands for the cluster secret.
-        String user = caller.identity().isAuthenticated() ? caller.identity().user() : "(anonymous)";
+        String user = caller.identity().isAuthenticated() ? caller.identity().user() : AccessAuditor.ANONYMOUS;
         ChangeNote note = ChangeNote.newBuilder()
                 .setBy(PassedOnBy.newBuilder().setUser(user).setAddress(caller.address()))
                 .setAction("pin topic")

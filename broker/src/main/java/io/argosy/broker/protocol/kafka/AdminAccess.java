@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.kafka;
 
+import io.argosy.broker.leader.access.AccessAuditor;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.wire.access.AccessPermission;
@@ -20,9 +21,6 @@ import java.util.stream.Stream;
  */
 record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boolean localAdmin)
         implements AuthorizedOperations {
-    /** The audit log reserves the empty name for holders of the cluster secret. No user can have this one. */
-    private static final String ANONYMOUS = "(anonymous)";
-
     // Kafka's operations, as bits.
     private static final int READ = 1 << 3;
     private static final int WRITE = 1 << 4;
@@ -36,7 +34,7 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
 
     static PassedOnBy auditedCaller(KafkaCall<?> call) {
         return PassedOnBy.newBuilder()
-                .setUser(userOf(call).isEmpty() ? ANONYMOUS : userOf(call))
+                .setUser(userOf(call).isEmpty() ? AccessAuditor.ANONYMOUS : userOf(call))
                 .setAddress(call.context().address())
                 .build();
     }
@@ -63,7 +61,13 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
                 && allows(call, Action.PUBLISH, Resource.TOPIC, topic);
     }
 
+    /** Records a missing permission on the cluster or a valid consumer group, even while access control only logs. */
     void requireDescribe(KafkaCall<?> call, Resource resource, String name) {
+        boolean grantable = resource == Resource.CLUSTER
+                || ResourceNames.groupNameError(name).isEmpty();
+        if (grantable && !ClientAuthorizer.hasAnyPermission(authorizer.table(), userOf(call), resource, name)) {
+            var unused = authorizer.allows(call.context(), Action.DESCRIBE, resource, name);
+        }
         if (!mayDescribe(call, resource, name)) {
             AccessPermission wanted = AccessPermission.forAction(Action.DESCRIBE, resource, name);
             throw deny(call, resource, wanted, missingPermissionText(call, wanted));

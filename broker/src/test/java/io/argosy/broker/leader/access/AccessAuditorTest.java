@@ -67,6 +67,18 @@ class AccessAuditorTest {
     }
 
     @Test
+    void anonymousClientsAreAuditedForEachHost() {
+        for (String address : List.of("10.0.0.1:1", "10.0.0.1:2", "10.0.0.2:1")) {
+            var client =
+                    PassedOnBy.newBuilder().setUser(AccessAuditor.ANONYMOUS).setAddress(address);
+            auditor.recordDenial(client.build(), "DeleteTopics", "topic:orders", "");
+        }
+        assertThat(auditEvents)
+                .extracting(note -> note.getBy().getAddress())
+                .containsExactly("10.0.0.1:1", "10.0.0.2:1");
+    }
+
+    @Test
     void rejectionsAreAuditedForEachResource() {
         for (String topic : List.of("a", "b", "a")) {
             auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + topic, "no");
