@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -96,10 +96,11 @@ final class KafkaBrokerGroupsTest extends GrowingCluster {
         try (var other = newProducer("g2", "all")) {
             for (int i = 0; i < 6; i++) {
                 var record = new ProducerRecord<String, String>("auto" + i, 0, null, "x");
-                var concurrent = CompletableFuture.supplyAsync(() -> other.send(record), Background.THREADS);
+                var concurrent = new FutureTask<>(() -> other.send(record).get());
+                Background.THREADS.execute(concurrent);
                 assertThat(List.of(
                                 producer.send(record).get().offset(),
-                                concurrent.get().get().offset()))
+                                concurrent.get().offset()))
                         .containsExactlyInAnyOrder(0L, 1L);
                 assertThat(sumQueueField(record.topic(), "")).hasSize(1);
             }

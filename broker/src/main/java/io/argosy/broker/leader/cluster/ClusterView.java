@@ -45,6 +45,10 @@ public record ClusterView(BrokerGroupDirectory directory, List<Peer> peers) {
     /** With neither a peer nor an error, the topic is hosted on this broker group, or exists nowhere. */
     public record Location(Optional<Peer> peer, Optional<BrokerError> error, boolean pinned) {
 
+        public static Location failed(BrokerError error) {
+            return new Location(Optional.empty(), Optional.of(error), false);
+        }
+
         public boolean isLocal() {
             return peer.isEmpty() && error.isEmpty();
         }

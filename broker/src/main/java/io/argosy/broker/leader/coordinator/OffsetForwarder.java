@@ -224,8 +224,8 @@ final class OffsetForwarder {
                         queue.topic(),
                         topic -> groupOffsets
                                 .rejection(caller, kind.isLookup() ? Use.LOOK_UP : Use.ACKNOWLEDGE, topic)
-                                .map(error -> new Location(Optional.empty(), Optional.of(error), false))
-                                .orElseGet(() -> locate(view, topic)));
+                                .map(Location::failed)
+                                .orElseGet(() -> hostOf(view, topic)));
                 location.error()
                         .or(() -> location.peer()
                                 .filter(peer -> offset.metadata().length() > GroupOffsets.METADATA_CHARS_MAX)
@@ -238,6 +238,16 @@ final class OffsetForwarder {
                                         .orElse(local)
                                         .put(queue, offset));
             });
+        }
+
+        /** A lookup in a topic without a single host must be retried, because one of the copies may have an offset. */
+        private Location hostOf(ClusterView view, String topic) {
+            Location location = locate(view, topic);
+            return location.error()
+                    .filter(error -> kind.isLookup())
+                    .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))
+                    .map(Location::failed)
+                    .orElse(location);
         }
 
         CompletableFuture<Result> forward() {

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupError;
 import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
+import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
 import java.util.List;
@@ -144,6 +146,15 @@ final class ForwardedOffsetsTest {
         assertThatThrownBy(() -> world.await(remote.start())).hasMessageContaining("RocketMQ or Argosy consumers");
         assertThatThrownBy(() -> world.await(remote.commit(1, "")))
                 .hasMessageContaining("RocketMQ or Argosy consumers");
+    }
+
+    @Test
+    void secondPinDoesNotMakeAConsumerResetItsPosition() {
+        world.await(remote.commit(5, ""));
+        first.create("remote");
+        first.propose(new ConfigureTopic(1, "remote", TopicSettings.PIN));
+
+        assertThatThrownBy(() -> world.await(remote.start())).hasMessageContaining("spans several broker groups");
     }
 
     private Optional<String> coordinatorSeenBy(SimulatedLeader leader) {
