@@ -65,7 +65,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_16_WITH_BACKUP("level-16/with-backup", FlushMode.FSYNC, "2026-12-28T05:00:00Z"),
         LEVEL_17("level-17/fsync", FlushMode.FSYNC, "2026-12-28T09:00:00Z"),
         LEVEL_18("level-18/fsync", FlushMode.FSYNC, "2026-12-29T06:00:00Z"),
-        LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z");
+        LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
+        LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -334,6 +335,25 @@ final class GoldenDataDirectoriesTest {
                 StoppedReplica.open(LocalCluster.dataDir(restored, 1), GoldenWriter.storage(written.flush))) {
             assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-restored"));
             assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE + 1);
+        }
+    }
+
+    @Test
+    void featureLevel20DataKeepsKeylessMarksTheDirectoryAndOnlyTheMembersOfItsEpoch() throws Exception {
+        unzipGoldenVersion(GoldenVersion.LEVEL_20);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            var groups = replica.replicated().consumerGroups();
+            assertThat(replica.entries())
+                    .filteredOn(entry -> entry.type() == EntryType.COMMAND
+                            && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH_RECORDS)
+                    .extracting(entry -> MessageEntry.of(entry, 0)
+                            .recordBatch()
+                            .orElseThrow()
+                            .mayHaveKeys())
+                    .containsOnlyOnce(false);
+            assertThat(groups.coordinatorEpoch()).isEqualTo(GoldenLevel20Features.EPOCH);
+            assertThat(groups.generation(GoldenLevel20Features.GROUP)).isEqualTo(GoldenLevel19Features.GENERATION);
+            assertThat(groups.generation(GoldenLevel19Features.GROUP).members()).isEmpty();
         }
     }
 

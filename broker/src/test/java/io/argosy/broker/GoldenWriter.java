@@ -155,6 +155,7 @@ final class GoldenWriter {
             new GoldenLevel17Features(writer, cluster).writeSampleData();
             new GoldenLevel18Features(writer, cluster).writeSampleData();
             new GoldenLevel19Features(writer, cluster).writeSampleData();
+            new GoldenLevel20Features(writer, cluster).writeSampleData();
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
