@@ -188,7 +188,9 @@ public enum Feature {
     /** The directory of broker groups, and coordinator epochs. */
     KAFKA_BROKER_GROUPS(20, "Kafka clients on several broker groups"),
     /** A stored Kafka batch is marked if none of its records has a key, so that the search index can skip its records. */
-    KEYLESS_BATCH_MARKS(20, "marks on Kafka batches without keys");
+    KEYLESS_BATCH_MARKS(20, "marks on Kafka batches without keys"),
+    /** A full table of idempotent producers deletes the rows of the user that has the most. */
+    PRODUCER_TABLE_SHARES(20, "per-user shares of the idempotent producer table");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

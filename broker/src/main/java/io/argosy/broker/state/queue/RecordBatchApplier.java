@@ -47,14 +47,13 @@ public final class RecordBatchApplier implements CommandApplier {
         this.queues = queues;
         this.features = features;
         this.counters = counters;
-        this.producers = new IdempotentProducerTable(
-                store, IdempotentProducerTable.ROWS_MAX, () -> features.isOn(Feature.KAFKA_BROKER_GROUPS));
+        reload(store);
     }
 
     @Override
     public void reload(StateStore store) {
         producers = new IdempotentProducerTable(
-                store, IdempotentProducerTable.ROWS_MAX, () -> features.isOn(Feature.KAFKA_BROKER_GROUPS));
+                store, IdempotentProducerTable.ROWS_MAX, () -> features.isOn(Feature.PRODUCER_TABLE_SHARES));
     }
 
     @Override
