@@ -137,6 +137,10 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                             others, progress, groupOffsets, new ForwardedBatch.Stamp(uuid, epoch, term, 0)))
                     .orElse(null);
         }
+        if (forwarder != null && forwarder.hasNewHostLeader()) {
+            // A host keeps only the members that the first batch confirms.
+            forwarder.syncMembers(groups.keySet());
+        }
         return Optional.ofNullable(forwarder);
     }
 
@@ -463,7 +467,9 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         forwarder = null;
         epoch = currentEpoch;
         if (view.isLeader()) {
-            reconnecting.onElected();
+            if (current != term) {
+                reconnecting.onElected();
+            }
             // Sessions must expire even if no member ever contacts this leader.
             dependencies.groupTable().groups().stream()
                     .filter(name -> !dependencies

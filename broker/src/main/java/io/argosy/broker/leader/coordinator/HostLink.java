@@ -63,6 +63,9 @@ final class HostLink {
     /** The term of the host's leader that has all of {@link #sentMembers}; 0 if there is none. */
     private long informedHostTerm;
 
+    /** The term in the latest call of {@link #syncMembers}, even if that has failed. */
+    private long addressedHostTerm;
+
     private Stamp stamp;
     private long waitingBytes;
     private boolean sending;
@@ -119,10 +122,15 @@ final class HostLink {
         return pending.result;
     }
 
+    boolean isNewTerm(long hostTerm) {
+        return hostTerm != addressedHostTerm;
+    }
+
     /** Sends the members of all consumer groups that the host's leader may lack. */
     void syncMembers(long hostTerm, Set<String> groups, Function<String, GroupGeneration> members) {
         boolean all = informedHostTerm != hostTerm;
         informedHostTerm = hostTerm;
+        addressedHostTerm = hostTerm;
         if (all) {
             // Even an empty batch makes the host discard the members of a former coordinator.
             sendSoon();

@@ -163,16 +163,24 @@ final class OffsetForwarder {
                 .forEach(peer -> link(peer.listing().uuid()).setMembers(group, membersAt(view, peer, group), false));
     }
 
+    /** Returns whether a host has a leader that {@link #syncMembers} has not addressed yet. */
+    boolean hasNewHostLeader() {
+        return cluster.view().peers().stream()
+                .anyMatch(
+                        peer -> peer.responsive() && link(peer.listing().uuid()).isNewTerm(termOf(peer)));
+    }
+
+    private static long termOf(Peer peer) {
+        return peer.report().orElseThrow().confirmation().term();
+    }
+
     /** Repairs the hosts' copies of the members after failovers, lost batches and new topics. */
     void syncMembers(Set<String> groups) {
         ClusterView view = cluster.view();
         view.peers().stream()
                 .filter(Peer::responsive)
                 .forEach(peer -> link(peer.listing().uuid())
-                        .syncMembers(
-                                peer.report().orElseThrow().confirmation().term(),
-                                groups,
-                                group -> membersAt(view, peer, group)));
+                        .syncMembers(termOf(peer), groups, group -> membersAt(view, peer, group)));
     }
 
     /** Returns the members that subscribe to the peer's topics, as far as they fit in a batch. */

@@ -57,7 +57,11 @@ final class OffsetHost {
             return CompletableFuture.failedFuture(BrokerError.retryLater("the batch is outdated"));
         }
         if (Stamp.BY_SENDER.compare(stamp, latest) != 0) {
-            clear();
+            // Members that were admitted again would lose their topics to later consumers of another protocol.
+            retainOnly(batch.operations().stream()
+                    .filter(operation -> operation.kind() == Kind.SET_MEMBERS)
+                    .map(Operation::group)
+                    .collect(Collectors.toSet()));
         }
         latest = stamp;
         List<CompletableFuture<Result>> results =
@@ -130,7 +134,13 @@ final class OffsetHost {
     }
 
     void clear() {
-        List.copyOf(groups.keySet()).forEach(group -> setMembers(group, GroupGeneration.NONE));
+        retainOnly(Set.of());
+    }
+
+    private void retainOnly(Set<String> kept) {
+        groups.keySet().stream()
+                .filter(group -> !kept.contains(group))
+                .forEach(group -> setMembers(group, GroupGeneration.NONE));
     }
 
     Set<String> groups() {

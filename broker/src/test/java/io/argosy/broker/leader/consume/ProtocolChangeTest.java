@@ -11,6 +11,8 @@ import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.MergeDirectory;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.server.session.ClientKind;
 import java.time.Duration;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -112,5 +115,18 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
             loop.advance(ClientRegistry.NEW_LEADER_GRACE);
         }
         assertThat(kafka.join().outcome).isEqualTo(reconnects ? GroupError.Reason.INCOMPATIBLE_PROTOCOL : OK);
+    }
+
+    @Test
+    void newCoordinatorEpochDoesNotReserveTopicsAgain() {
+        acknowledge(receive(false).messages().get(0));
+        mayHaveOtherConsumers = true;
+        failOver();
+        loop.advance(ClientRegistry.NEW_LEADER_GRACE);
+
+        var own = new BrokerGroupDirectory.Listing(new UUID(1, 1), "g1", 1, false, 1, List.of());
+        leader.commit(new MergeDirectory(1, own.uuid(), BrokerGroupDirectory.EMPTY.with(own)));
+
+        assertThat(kafka.join().outcome).isEqualTo(OK);
     }
 }
