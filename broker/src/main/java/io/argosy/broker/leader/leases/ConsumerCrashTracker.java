@@ -162,7 +162,9 @@ public final class ConsumerCrashTracker {
         if (closedGracefully.test(clientId)) {
             return DeliveryFailureKind.CONSUMER_CLOSED;
         }
-        boolean alone = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount) <= 1;
+        // The leases may have been loaded after the disconnect. They end one by one, and the last must not seem alone.
+        consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount);
+        boolean alone = consumer.unackedAtDisconnect <= 1;
         boolean tried = isTestingSuspectedPoisonMessage(clientId)
                 && consumer.suspectedPoisonMessage.filter(message::equals).isPresent();
         return alone || tried ? DeliveryFailureKind.CONSUMER_DIED : DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL;

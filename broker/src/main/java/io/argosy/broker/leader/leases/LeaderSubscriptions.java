@@ -243,9 +243,10 @@ public final class LeaderSubscriptions {
 
     private State state = State.FOLLOWING;
     private long term;
-    private long startMillis;
-    /** A new leader extends inherited renewable leases until this time, because the election prevented renewals. */
-    private long inheritedLeaseGraceEndMillis;
+    /** When this leader began to serve consumers. Monotonic, because the wall clock may be corrected later. */
+    private long startMonotonicMillis;
+    /** Inherited renewable leases last at least this long after the start, because the election prevented renewals. */
+    private long inheritedLeaseGraceMillis;
 
     private long nonceCounter;
     private final List<DeferredRequest> deferredRequests = new ArrayList<>();
@@ -445,7 +446,7 @@ public final class LeaderSubscriptions {
     public void advanceTime(Duration time) {
         consumerCrashTracker.advanceTime(time);
         if (time.compareTo(LeaseRenewalTerms.TOTAL_LEASE_MAX) < 0) {
-            inheritedLeaseGraceEndMillis += time.toMillis();
+            inheritedLeaseGraceMillis += time.toMillis();
             subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.advanceTime(time));
         }
         List.copyOf(subscriptions.values()).forEach(ActiveSubscription::expireLeasesAfterClockAdvance);
@@ -537,6 +538,9 @@ public final class LeaderSubscriptions {
             return false;
         }
         Optional.ofNullable(subscriptions.get(key)).ifPresent(active -> {
+            if (active.open) {
+                active.termState.clockOffset = active.subscription.leases.clockOffset();
+            }
             if (active.termState.deliveryTimesByLeaseNonce.isEmpty()) {
                 active.termState.deliveryTimesByLeaseNonce.putAll(
                         active.subscription.leases.pushLeases.deliveryTimesByLeaseNonce());
@@ -615,8 +619,8 @@ public final class LeaderSubscriptions {
     private void startServing() {
         log.info("serving consumers term={}", term);
         state = State.LEADING;
-        startMillis = clock.millis();
-        inheritedLeaseGraceEndMillis = startMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis();
+        startMonotonicMillis = consumerCrashTracker.monotonicMillis();
+        inheritedLeaseGraceMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();
         List<DeferredRequest> waiting = List.copyOf(deferredRequests);
         deferredRequests.clear();
         waiting.forEach(call -> call.onLeader.run());
@@ -838,10 +842,13 @@ public final class LeaderSubscriptions {
         active.pendingEndOffsets.forEach(active::advanceEndOffset);
         active.pendingEndOffsets.clear();
         LeaseTable leases = active.subscription.leases;
+        long nowMillis = clock.millis();
+        long startMillis = nowMillis - (consumerCrashTracker.monotonicMillis() - startMonotonicMillis);
+        leases.restoreClockOffset(active.termState.clockOffset, nowMillis);
         leases.markInheritedLeasesMaybeUndelivered(startMillis);
         if (!active.termState.inheritedLeaseExpiriesAdjusted) {
             active.termState.inheritedLeaseExpiriesAdjusted = true;
-            leases.pushLeases.adjustPreviousTermLeases(startMillis, inheritedLeaseGraceEndMillis);
+            leases.pushLeases.adjustPreviousTermLeases(startMillis, startMillis + inheritedLeaseGraceMillis);
         }
         // Catch up on disconnections that happened while this delivery state was not in memory, for example during an
         // offset reset. Messages recently sent to those clients may be lost, so their leases are shortened.

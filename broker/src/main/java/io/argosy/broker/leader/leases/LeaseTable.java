@@ -225,7 +225,8 @@ public final class LeaseTable {
     /**
      * Detects a jump of the wall clock, and shifts the expiry times of the leases that this leader granted, so that
      * their remaining duration stays the same. Leases from earlier leaders are based on other clocks and stay
-     * unchanged. Call this method before computing a lease's expiry from the wall clock.
+     * unchanged, except as in {@link PushLeaseAdjuster#adjustInheritedLeasesForClockJump}.
+     * Call this method before computing a lease's expiry from the wall clock.
      *
      * @param nowMillis the current wall clock time
      */
@@ -238,7 +239,18 @@ public final class LeaseTable {
                     index.unexpiredRanges(message -> consumerCrashTracker.isOfThisTerm(message.lease))) {
                 lease(known, known.lease.withVisibleAt(known.lease.visibleAtMillis() + jump));
             }
+            pushLeases.adjustInheritedLeasesForClockJump(jump, nowMillis);
         }
+    }
+
+    OptionalLong clockOffset() {
+        return wallToMonotonicClockOffset;
+    }
+
+    /** Adjusts for a clock jump since the previous table of this Raft term had the given {@link #clockOffset}. */
+    void restoreClockOffset(OptionalLong offset, long nowMillis) {
+        wallToMonotonicClockOffset = offset;
+        adjustForClockJump(nowMillis);
     }
 
     // ---- failed attempts ----

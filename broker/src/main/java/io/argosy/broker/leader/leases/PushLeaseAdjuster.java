@@ -156,6 +156,21 @@ public final class PushLeaseAdjuster {
         }
     }
 
+    /**
+     * Adjusts the inherited leases that this leader may have shortened or renewed by its own clock. Either leader may
+     * have set the expiry, so each lease keeps the longer of the two remaining durations, up to its limit of 30 s.
+     */
+    void adjustInheritedLeasesForClockJump(long jumpMillis, long nowMillis) {
+        for (UnackedRange known : index.unexpiredRanges(message -> !consumerCrashTracker.isOfThisTerm(message.lease))) {
+            boolean renewable = known.lease.kind() == Lease.Kind.RENEWABLE;
+            if (renewable || known.lease.isDeliveryUnconfirmed()) {
+                Duration limit = renewable ? LeaseRenewalTerms.LEASE_DURATION : SHORTENED_LEASE;
+                long untilMillis = known.lease.visibleAtMillis() + Math.max(0, jumpMillis);
+                leases.lease(known, known.lease.withVisibleAt(Math.min(untilMillis, nowMillis + limit.toMillis())));
+            }
+        }
+    }
+
     /** Extends renewable leases when a test advances the clock, as their consumers would have done meanwhile. */
     void advanceTime(Duration time) {
         index.unexpiredRanges(known -> known.lease.kind() == Lease.Kind.RENEWABLE)

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * The state of one consumer group in one topic that must last for the leader's whole Raft term. It is kept outside the
@@ -15,6 +16,9 @@ final class SubscriptionTermState {
 
     /** Holds {@link PushLeaseAdjuster#deliveryTimesByLeaseNonce} while the lease table is rebuilt; otherwise empty. */
     final Map<Long, Long> deliveryTimesByLeaseNonce = new HashMap<>();
+
+    /** Holds {@link LeaseTable#clockOffset} while the lease table is rebuilt. */
+    OptionalLong clockOffset = OptionalLong.empty();
 
     /** Whether the expiry times of inherited leases were adjusted, which must happen only once per term. */
     boolean inheritedLeaseExpiriesAdjusted;

@@ -16,6 +16,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The bounds of push leases, which hold although no connection ends and the consumer keeps polling. */
 class PushLeasesTest {
@@ -109,6 +112,51 @@ class PushLeasesTest {
         f.restart();
 
         assertRedeliveredAfter(30_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,false,54", "false,true,54", "true,false,54", "true,true,54", "false,false,-54", "true,true,-54"})
+    void inheritedLeaseLastsThirtySecondsDespiteAClockJump(boolean renewable, boolean loaded, int jumpSeconds) {
+        deliverOne(renewable ? renewableRequest() : pushRequest("g"));
+        f.advanceTime(1_000);
+        f.restart();
+        if (loaded) {
+            f.call("c2", pushRequest("g")).cancel();
+        }
+
+        f.loop.setClockForward(Duration.ofSeconds(jumpSeconds));
+        f.call("c2", pushRequest("g")).cancel();
+
+        assertRedeliveredAfter(30_000);
+    }
+
+    @Test
+    void clockJumpAfterATopicChangeDoesNotEndALease() {
+        deliverOne(renewableRequest());
+        f.alterTopic();
+
+        f.loop.setClockForward(Duration.ofHours(1));
+
+        assertRedeliveredAfter(30_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void crashWithSeveralMessagesCountsForNoneAfterAReload(boolean failover) {
+        f.publish(0, 2);
+        f.call("c1", pushRequest("g"));
+        f.advanceTime(120_000);
+        if (failover) {
+            f.restart();
+        } else {
+            f.alterTopic();
+        }
+
+        f.expireClient("c1");
+        f.advanceTime(DEFAULT_TIMEOUT_MILLIS);
+
+        Sink next = f.call("c2", pushRequest("g"));
+        assertThat(List.of(next.deliveryAttempt(0), next.deliveryAttempt(1))).containsExactly(1, 1);
     }
 
     @Test

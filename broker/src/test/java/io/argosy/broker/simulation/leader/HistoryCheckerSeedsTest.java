@@ -41,7 +41,9 @@ class HistoryCheckerSeedsTest {
         820_001_964,
         820_002_508,
         820_007_484,
-        840_004_812
+        840_004_812,
+        860_007_435,
+        860_016_362
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
