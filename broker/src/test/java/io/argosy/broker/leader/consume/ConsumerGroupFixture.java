@@ -82,7 +82,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                 new ConsumeService.Dependencies(
                         leader.raft,
                         leader.proposer,
-                        this,
+                        leadershipOf(leader),
                         leader.topics,
                         new TopicAccessChecker(leader.topics, ALLOW_ALL),
                         leader.groupTable,
@@ -107,6 +107,21 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
         leader.queues.addAppendListener(made::onAppended);
         loop.runUntilIdle();
         return made;
+    }
+
+    /** The timers of a crashed replica still run on the shared loop, so it must not see its successor's leadership. */
+    private LeadershipView leadershipOf(LeaderFixture replica) {
+        return new LeadershipView() {
+            @Override
+            public View view() {
+                return replica == leader ? ConsumerGroupFixture.this.view() : View.NONE;
+            }
+
+            @Override
+            public void onChange(Runnable listener) {
+                leadershipListeners.add(listener);
+            }
+        };
     }
 
     /** Crashes the leader, and starts a new one from its log. */
