@@ -596,13 +596,18 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                         .filter(TopicView::isFifo)
                         .isPresent();
         Map<Integer, QueueProgress> before = dependencies.groupTable().copyProgress(key.group(), key.topicId());
-        boolean received = before.values().stream().anyMatch(QueueProgress::wasReadWithLeases);
+        boolean received = before.values().stream().anyMatch(QueueProgress::hasStartOffset);
+        // A start offset would make Kafka consumers read the other queues from their oldest messages.
+        boolean omitsQueues = leases.topics()
+                .topic(key.topicId())
+                .filter(topic -> offsets.size() < topic.queueCount())
+                .isPresent();
         offsets.forEach((queueId, offset) -> {
             OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
             QueueProgress known = before.get(queueId);
             List<ProgressChange> changes;
             if ((known == null || known.resumeOffset().isEmpty()) && !received) {
-                changes = plan.changesForNeverReadQueue(!before.isEmpty());
+                changes = plan.changesForNeverReadQueue(omitsQueues || !before.isEmpty());
             } else if (known != null && inOrder) {
                 changes = plan.changesForFifoQueue(known, nowMillis());
             } else {

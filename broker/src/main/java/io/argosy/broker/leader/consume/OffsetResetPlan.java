@@ -48,7 +48,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long lowestValidReceiptHandl
     /**
      * Returns the progress changes for an offset reset in a queue that the consumer group has never read.
      *
-     * @param pulled whether the group commits offsets in other queues of the topic, as opposed to acknowledging single
+     * @param pulled whether the group may commit offsets in other queues of the topic, as opposed to acknowledging single
      *     messages. If so, the first change is an offset commit, so that lag is computed in the same way for all
      *     queues.
      */

@@ -53,7 +53,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
     void lookUp(Caller caller, String group, Optional<Set<QueueName>> queues, Completion<Offsets> completion) {
         Offsets found = new Offsets(new LinkedHashMap<>(), new HashMap<>());
         long metadataChars = 0;
-        Set<Integer> ackedTopicIds = Set.copyOf(table.topicIdsReadWithLeases(group));
+        Set<Integer> ackedTopicIds = Set.copyOf(table.topicIdsWithPerMessageAcks(group));
         for (QueueName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
             Optional<CommittedOffset> offset = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic())
                     .flatMap(key -> resumeOffset(key, ackedTopicIds));

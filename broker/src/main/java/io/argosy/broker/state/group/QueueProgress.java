@@ -57,7 +57,10 @@ public final class QueueProgress {
         return hasStartOffset;
     }
 
-    /** Like {@link #hasStartOffset}, but false if an offset reset and offset commits explain all the progress. */
+    /**
+     * Like {@link #hasStartOffset}, but false if an offset reset and offset commits explain all the progress. These can
+     * hide earlier leases, so the result must not decide where a consumer starts.
+     */
     public boolean wasReadWithLeases() {
         boolean wasReset = minValidReceiptNonce != 0;
         return hasStartOffset && (!wasReset || pullOffset == NO_OFFSET || hasProgressFrom(pullOffset));

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumer groups whose positions come from an operator or from consumers of another protocol. */
@@ -69,6 +70,20 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
         }
 
         assertThat(hasOffset("orders", 0)).isTrue();
+
+        assertThat(kafka.commit(10).result()).isEmpty();
+        failOver();
+        assertThat(hasOffset("orders", 0)).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EARLIEST", "LATEST"})
+    void firstGrpcConsumerStartsAtTheResetOfOneQueue(StartPosition start) {
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(start)));
+        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 7L), outcome -> {});
+        loop.runUntilIdle();
+
+        assertThat(receive(false).messages()).hasSize(3);
     }
 
     @Test
