@@ -183,15 +183,13 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                 name,
                 completion,
                 group -> forwarder()
-                        .filter(hosts -> !group.topics().containsAll(topics))
                         .ifPresentOrElse(
-                                hosts -> {
-                                    var unused = hosts.admit(context, name, topics)
-                                            .thenAccept(conflict -> conflict.ifPresentOrElse(
-                                                    text -> completion.reject(
-                                                            new GroupError(Reason.INCOMPATIBLE_PROTOCOL, text)),
-                                                    () -> serve(context, name, completion, join)));
-                                },
+                                hosts -> hosts.admit(
+                                        context,
+                                        name,
+                                        topics,
+                                        completion,
+                                        () -> serve(context, name, completion, join)),
                                 () -> join.accept(group)));
     }
 

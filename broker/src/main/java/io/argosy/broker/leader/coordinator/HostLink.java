@@ -175,12 +175,18 @@ final class HostLink {
                         var unusedView = cluster.survey();
                     }
                     for (int i = 0; i < batch.size(); i++) {
-                        batch.get(i).result.complete(failure == null ? results.get(i) : Result.rejected(unavailable()));
+                        Pending pending = batch.get(i);
+                        pending.result.complete(failure == null ? results.get(i) : unanswered(pending.operation));
                     }
                     if (!waiting.isEmpty()) {
                         sendSoon();
                     }
                 }));
+    }
+
+    /** An unavailable host must not stop rebalances, because members may also read the topics of other hosts. */
+    private Result unanswered(Operation operation) {
+        return operation.kind() == Kind.ADMIT ? Result.EMPTY : Result.rejected(unavailable());
     }
 
     private List<Pending> takeBatch() {

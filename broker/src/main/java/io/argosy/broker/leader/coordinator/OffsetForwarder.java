@@ -60,15 +60,27 @@ final class OffsetForwarder {
         this.first = first;
     }
 
-    /** Returns a future of the conflict with consumers of another protocol. An unavailable host causes none. */
-    CompletableFuture<Optional<String>> admit(Caller caller, String group, List<String> topics) {
+    /**
+     * Runs the action unless a host has or expects consumers of another protocol. Every join must ask, because a host's
+     * new leader may have given them a topic before it learned the members.
+     */
+    void admit(Caller caller, String group, List<String> topics, GroupCompletion<?> join, Runnable action) {
         Division division = new Division(
                 Kind.ADMIT,
                 cluster.view(),
                 caller,
                 group,
                 withoutOffsets(topics.stream().map(topic -> new QueueName(topic, 0))));
-        return division.forward().thenApply(Result::conflict);
+        var unused = division.forward().thenAccept(result -> {
+            if (result.conflict().isPresent()) {
+                join.reject(new GroupError(
+                        Reason.INCOMPATIBLE_PROTOCOL, result.conflict().get()));
+            } else {
+                result.rejection()
+                        .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE)
+                        .ifPresentOrElse(join::reject, action);
+            }
+        });
     }
 
     /** @param local commits the offsets of this broker group. If it throws, nothing is forwarded */
@@ -282,6 +294,7 @@ final class OffsetForwarder {
             parts.add(link(host)
                     .send(new Operation(kind, caller, group, queues, GroupGeneration.NONE))
                     .thenApply(result -> result.rejection()
+                            .filter(error -> kind != Kind.ADMIT)
                             .filter(error -> error.code() == ErrorCode.HA_NOT_AVAILABLE
                                     || error.code() == ErrorCode.TOO_MANY_REQUESTS)
                             .map(error -> new BrokerError(ErrorCode.HA_NOT_AVAILABLE, error.text()))

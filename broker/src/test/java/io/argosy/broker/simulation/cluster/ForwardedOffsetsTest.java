@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupError;
+import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
@@ -146,6 +147,43 @@ final class ForwardedOffsetsTest {
         assertThatThrownBy(() -> world.await(remote.start())).hasMessageContaining("RocketMQ or Argosy consumers");
         assertThatThrownBy(() -> world.await(remote.commit(1, "")))
                 .hasMessageContaining("RocketMQ or Argosy consumers");
+    }
+
+    @Test
+    void memberThatLostItsTopicInTheHostsFailoverCannotJoinAgain() {
+        world.await(remote.start());
+        SimulatedLeader next = world.start("a");
+        next.clients.onActivity("push", ClientKind.PUSH_CONSUMER, "remote");
+        world.run(8000);
+
+        assertThatThrownBy(() -> world.await(remote.commit(1, ""))).hasCauseInstanceOf(GroupError.class);
+        assertThatThrownBy(() -> world.await(remote.join()))
+                .cause()
+                .hasMessageContaining("RocketMQ or Argosy consumers")
+                .isInstanceOfSatisfying(
+                        GroupError.class,
+                        error -> assertThat(error.reason()).isEqualTo(GroupError.Reason.INCOMPATIBLE_PROTOCOL));
+    }
+
+    @Test
+    void joinWaitsWhileTheHostExpectsConsumersOfAnotherProtocol() {
+        assertThat(world.await(remote.commit(5, ""))).isEmpty();
+        world.mayHaveOtherConsumers = true;
+        world.start("a");
+        world.run(8000);
+
+        assertThatThrownBy(() -> world.await(remote.join())).hasMessageContaining("may still be reconnecting");
+
+        world.run((int) ClientRegistry.NEW_LEADER_GRACE.toMillis());
+        assertThat(world.await(remote.start())).isEqualTo(5);
+    }
+
+    @Test
+    void unavailableHostDoesNotPreventARebalance() {
+        world.await(remote.start());
+        world.isolated.add("a");
+
+        assertThat(world.await(remote.join()).generation()).isEqualTo(2);
     }
 
     @Test

@@ -47,6 +47,7 @@ final class SimulatedCluster {
     /** The broker groups that can neither call nor be called by others. Their clients still reach them. */
     final Set<String> isolated = new TreeSet<>();
 
+    boolean mayHaveOtherConsumers;
     int delayedPercent;
     Consumer<SimulatedLeader> onStart = leader -> {};
     private final VirtualTime time = new VirtualTime();

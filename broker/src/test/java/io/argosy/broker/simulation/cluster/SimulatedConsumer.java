@@ -43,8 +43,7 @@ final class SimulatedConsumer {
         this.membership = new Membership(topic, new MemberName("", "instance"), -1);
     }
 
-    /** Joins, and returns a future of the committed offset. */
-    CompletableFuture<Long> start() {
+    CompletableFuture<JoinResult> join() {
         var protocol = new Protocol(
                 "range", ByteString.copyFrom(ConsumerProtocol.serializeSubscription(new Subscription(List.of(topic)))));
         var joined = new Reply<JoinResult>();
@@ -53,8 +52,12 @@ final class SimulatedConsumer {
                 new JoinRequest(
                         topic, membership.member(), "c", 1_800_000, 30_000, "consumer", List.of(protocol), false, true),
                 joined);
-        return joined.future
-                .thenCompose(result -> {
+        return joined.future;
+    }
+
+    /** Joins, and returns a future of the committed offset. */
+    CompletableFuture<Long> start() {
+        return join().thenCompose(result -> {
                     membership =
                             new Membership(topic, new MemberName(result.memberId(), "instance"), result.generation());
                     var synced = new Reply<SyncResult>();

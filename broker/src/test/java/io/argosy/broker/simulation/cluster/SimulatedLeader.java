@@ -124,7 +124,11 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                 new TopicPinner(proposer, (number, note) -> {}, this, loop),
                 this));
         coordinator = new GroupCoordinator(
-                new ProgressLog(service), replica.features, clients, (user, group) -> {}, group -> false);
+                new ProgressLog(service),
+                replica.features,
+                clients,
+                (user, group) -> {},
+                group -> world.mayHaveOtherConsumers);
         coordinator.connect(cluster);
         service.setKafkaGroups(coordinator);
         loop.execute(this::poll);
