@@ -312,8 +312,8 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         // A client expects to see a commit that it has sent before, even if it has not waited for the response.
         progress.onCommit(outcome -> {
             if (outcome.isDone()) {
-                progress.runAfterLeadershipConfirmed(
-                        completion, () -> groupOffsets.lookUp(caller, group, queues, completion));
+                Runnable lookUp = () -> groupOffsets.lookUp(caller, group, queues, completion);
+                progress.runAfterLeadershipConfirmed(completion, lookUp);
             } else {
                 outcome.failRequest(completion);
             }
