@@ -11,7 +11,7 @@ final class QuotaTokenBucket {
     /** The burst allowance: unused capacity accumulates for at most one second. */
     private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The maximum debt, so that a large message under a tiny rate does not block a user for days. */
+    /** The most debt that one request adds, so that a large message under a tiny rate does not block a user for days. */
     private static final long DEBT_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final double tokensPerNano;
@@ -30,7 +30,8 @@ final class QuotaTokenBucket {
     }
 
     synchronized void take(long amount, long nowNanos) {
-        long owedNanos = Math.max(-BURST_NANOS, tokensRefilledAtNanos - nowNanos) + (long) (amount / tokensPerNano);
-        tokensRefilledAtNanos = nowNanos + Math.min(DEBT_MAX_NANOS, owedNanos);
+        long owedNanos = Math.max(-BURST_NANOS, tokensRefilledAtNanos - nowNanos);
+        long limitNanos = Math.max(0, owedNanos) + DEBT_MAX_NANOS;
+        tokensRefilledAtNanos = nowNanos + Math.min(limitNanos, owedNanos + (long) (amount / tokensPerNano));
     }
 }

@@ -218,7 +218,7 @@ final class KafkaCall<R> {
         var exhausted = quota.exhaustedQuota(direction, now);
         exhausted.ifPresent(found -> quota.countThrottled(found.quota()));
         return exhausted
-                .map(found -> (int) TimeUnit.NANOSECONDS.toMillis(found.waitNanos()))
+                .map(found -> (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toMillis(found.waitNanos())))
                 .orElse(0);
     }
 

@@ -4,14 +4,18 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the Produce and Fetch requests of one connection while its user's rate quota is exhausted. A request waits only
- * for the traffic that was charged before it arrived. So the user's other connections cannot starve it, and a client that
- * has observed the throttle time of its last response does not wait twice. Used on the connection's thread.
+ * Delays the Produce and Fetch requests of one connection while its user's rate quota is exhausted. Below a minute of debt,
+ * a request waits only for the traffic that was charged before it arrived. So the user's other connections do not starve it,
+ * and a client that has observed the throttle time of its last response does not wait twice. Used on the connection's thread.
  */
 final class KafkaThrottle {
+    /** No request passes above this debt. Otherwise a user could outrun its quota by adding connections. */
+    private static final long DEBT_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
+
     private final MonotonicScheduler timers;
     private final Runnable wake;
     private MonotonicScheduler.@Nullable Handle timer;
@@ -28,7 +32,9 @@ final class KafkaThrottle {
             long now = timers.nanoTime();
             var exhausted =
                     quota.get().exhaustedQuota(api == Produce.API ? TrafficDirection.IN : TrafficDirection.OUT, now);
-            if (exhausted.isPresent() && timer == null) {
+            if (exhausted.isPresent()
+                    && (timer == null || (now - endNanos >= 0 && exhausted.get().waitNanos() > DEBT_NANOS_MAX))) {
+                endDelay();
                 endNanos = now + exhausted.get().waitNanos();
                 timer = timers.schedule(exhausted.get().waitNanos(), wake);
             }

@@ -27,6 +27,7 @@ import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
@@ -323,6 +324,34 @@ class KafkaLoginTest {
                 .containsExactly(true, false, true);
         first.connection.close();
         assertThat(loggedIn().isServed()).isTrue();
+    }
+
+    @LongRun
+    @Test
+    void manyConnectionsDoNotExceedTheRateQuota() throws Exception {
+        List<Client> clients = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            clients.add(loggedIn());
+        }
+        settings.getUsersBuilder(0).setMessagesIn(1);
+        applySettings();
+        clients.forEach(client -> client.send(new ProduceRequestData(), 3));
+
+        int records = 0;
+        for (int second = 0; second < 300; second++) {
+            timers.advance(Duration.ofSeconds(1));
+            for (Client client : clients) {
+                client.channel.runPendingTasks();
+                if (!client.channel.outboundMessages().isEmpty()) {
+                    client.receive();
+                    records += 3;
+                    client.send(new ProduceRequestData(), 3);
+                }
+            }
+        }
+
+        // The excess is the burst allowance, a minute of debt and one request.
+        assertThat(records).isBetween(300, 300 + 1 + 60 + 3);
     }
 
     @Test
