@@ -10,10 +10,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
+import io.argosy.client.Message;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ChangeMembershipRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.FlushMode;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -96,6 +102,77 @@ final class KafkaAdminClusterTest {
             assertThat(kafka.groups()).containsExactly("kept");
             assertThat(kafka.committed("kept")).containsExactly(second);
         }
+    }
+
+    @Test
+    void consumerOfAnotherBrokerGroupProtectsAllOffsets(@TempDir Path directory) throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1);
+                var kafka = KafkaAdminClient.connect(cluster.broker(1))) {
+            var local = new TopicPartition("local", 0);
+            kafka.create("local", 1).get();
+            kafka.commit("billing", local);
+            startSecondBrokerGroup(cluster, kafka);
+            try (var client = cluster.client();
+                    var producer = client.producer().build();
+                    var consumer =
+                            client.simpleConsumer("billing").subscribe("remote").build()) {
+                producer.send(Message.of("remote", new byte[1]));
+                await().until(() -> !consumer.receive(1, Duration.ofMinutes(1)).isEmpty());
+
+                assertRejected(kafka.deleteGroup("billing"), Errors.NON_EMPTY_GROUP, "");
+                assertThat(kafka.committed("billing")).contains(local);
+            }
+        }
+    }
+
+    @Test
+    void flushSettingsDependOnTheBrokerGroupOfTheTopic(@TempDir Path directory) throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1);
+                var kafka = KafkaAdminClient.connect(cluster.broker(1))) {
+            kafka.create("local", 1).get();
+            var unused = startSecondBrokerGroup(cluster, kafka)
+                    .changeMembership(ChangeMembershipRequest.newBuilder()
+                            .setFlush(FlushMode.FLUSH_MODE_ASYNC)
+                            .build());
+
+            kafka.set("local", Map.of("flush.messages", "1"), false).get();
+            assertRejected(kafka.set("remote", Map.of("flush.messages", "1"), false), Errors.INVALID_CONFIG, "fsync");
+        }
+    }
+
+    @Test
+    void namedConsumerGroupsAreFoundAmongOthersInAnotherBrokerGroup(@TempDir Path directory) throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1);
+                var kafka = KafkaAdminClient.connect(cluster.broker(1));
+                var client =
+                        new KafkaTestClient(cluster.broker(1).clientAddress().port())) {
+            startSecondBrokerGroup(cluster, kafka);
+            for (String group : List.of("a", "b", "b1", "b2", "b3", "b4", "b5", "c", "d")) {
+                kafka.commit(group, new TopicPartition("remote", 0));
+            }
+
+            DescribeGroupsResponseData response =
+                    client.call(new DescribeGroupsRequestData().setGroups(List.of("", "b", "bb", "c", "e")), 5);
+
+            assertThat(response.groups())
+                    .extracting(group -> group.groupState())
+                    .containsExactly("Dead", "Empty", "Dead", "Empty", "Dead");
+        }
+    }
+
+    /** The new broker group hosts the topic "remote". */
+    private static AdminGrpc.AdminBlockingStub startSecondBrokerGroup(LocalCluster cluster, KafkaAdminClient kafka)
+            throws Exception {
+        ReplicaAddresses addresses = LocalCluster.freeAddresses();
+        cluster.startGroup("g2", addresses);
+        await().untilAsserted(() ->
+                assertThat(kafka.admin().describeCluster().nodes().get()).hasSize(2));
+        var admin = cluster.admin(addresses.admin());
+        var unused = admin.createTopic(CreateTopicRequest.newBuilder()
+                .setName("remote")
+                .setQueueCount(1)
+                .build());
+        return admin;
     }
 
     @Test

@@ -148,6 +148,25 @@ final class KafkaAdminPermissionsTest {
     }
 
     @Test
+    void logModeListsThePermissionsThatTopicRequestsWillNeed() throws Exception {
+        try (var server = new FileConfiguredBroker(directory)) {
+            setUsers(server, AccessMode.ACCESS_MODE_LOG);
+            try (var operator = KafkaAdminClient.logIn(server.broker, "operator", SECRET)) {
+                for (String name : List.of("a%own", "b%foreign")) {
+                    operator.create(name, 1).get();
+                    assertThat(operator.settings(resource(name))).isNotEmpty();
+                }
+            }
+            assertThat(server.adminChannel()
+                            .listMissingRights(ListMissingRightsRequest.getDefaultInstance())
+                            .getRightsList())
+                    .extracting(missing -> missing.getAction() + " " + missing.getResource())
+                    .containsExactlyInAnyOrder(
+                            "GRANTED_ACTION_PUBLISH topic:b%foreign", "GRANTED_ACTION_DESCRIBE topic:b%foreign");
+        }
+    }
+
+    @Test
     void usersStayWithinTheirNamespaceAndQuota() throws Exception {
         try (var server = new FileConfiguredBroker(directory)) {
             setUsers(server, AccessMode.ACCESS_MODE_ON);

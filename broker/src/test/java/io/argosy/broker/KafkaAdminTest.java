@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.GroupQueueInfo;
 import io.argosy.proto.v1.ListDeletedRequest;
@@ -30,6 +32,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -95,6 +98,40 @@ final class KafkaAdminTest {
                         "(anonymous) create topic topic:shop.orders",
                         "(anonymous) alter topic topic:shop.orders",
                         "(anonymous) delete topic topic:shop.orders");
+    }
+
+    @Test
+    void deletionByIdSparesANewTopicWithTheSameName() throws Exception {
+        kafka.create("recreated", 1).get();
+        var stale = DeleteTopicRequest.newBuilder()
+                .setName("recreated")
+                .setTopicId((int) kafka.describe("recreated").topicId().getLeastSignificantBits())
+                .build();
+        kafka.delete("recreated").get();
+        kafka.create("recreated", 2).get();
+
+        assertThat(cluster.admin(1).deleteTopic(stale).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
+        assertThat(kafka.describe("recreated").partitions()).hasSize(2);
+    }
+
+    @Test
+    void omissionCannotShortenTheRetention() throws Exception {
+        String month = "2592000000";
+        kafka.create(topic("archive", 1).configs(Map.of(RETENTION, month)), false)
+                .get();
+        var request = new AlterConfigsRequestData();
+        request.resources()
+                .add(new AlterConfigsRequestData.AlterConfigsResource()
+                        .setResourceType(ConfigResource.Type.TOPIC.id())
+                        .setResourceName("archive"));
+        try (var client = new KafkaTestClient(cluster.broker(1).clientAddress().port())) {
+            for (boolean validateOnly : List.of(true, false)) {
+                AlterConfigsResponseData response = client.call(request.setValidateOnly(validateOnly), 2);
+                assertThat(response.responses().get(0).errorCode()).isEqualTo(Errors.INVALID_CONFIG.code());
+                assertThat(response.responses().get(0).errorMessage()).contains("retention.ms=" + month);
+            }
+        }
+        assertThat(kafka.settings(resource("archive"))).containsEntry(RETENTION, month);
     }
 
     @Test

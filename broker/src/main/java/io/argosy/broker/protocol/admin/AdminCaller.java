@@ -7,7 +7,6 @@ import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.grpc.BlockingRpcExecutor;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.name.ShellQuoting;
 import io.grpc.Context;
 import java.util.Optional;
 
@@ -28,9 +27,6 @@ record AdminCaller(
         boolean isSecureChannel,
         boolean isForwarded,
         AccessTable permissions) {
-
-    /** Truncates a permission in an error message. Enough for the longest valid resource name. */
-    private static final int PERMISSION_CHARS_MAX = 200;
 
     private static final Context.Key<AdminCaller> CURRENT = Context.key("argosy-operator");
 
@@ -84,22 +80,12 @@ record AdminCaller(
     }
 
     String denialText(AccessPermission lacks) {
-        String shown = permissionText(lacks);
-        int space = shown.indexOf(' ') + 1;
-        return "user '" + user + "' lacks the permission to " + shown
-                + "; a superuser grants it with 'argosy acl grant " + user + " " + shown.substring(0, space)
-                + ShellQuoting.quote(shown.substring(space)) + "'";
-    }
-
-    private static String permissionText(AccessPermission lacks) {
-        String right = lacks.toString();
-        return right.length() > PERMISSION_CHARS_MAX ? right.substring(0, PERMISSION_CHARS_MAX) + "..." : right;
+        return lacks.denialText(user);
     }
 
     /** Returns the resource of the permission, such as {@code topic:orders}. */
     static String formatResource(AccessPermission lacks) {
-        String shown = permissionText(lacks);
-        return shown.substring(shown.indexOf(' ') + 1);
+        return lacks.truncatedResourceText();
     }
 
     PassedOnBy toProto() {

@@ -5,7 +5,6 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.PassedOnBy;
-import io.argosy.raft.Membership;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
@@ -69,16 +68,6 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
     @Override
     public TopicDefaults topicDefaults() {
         return dependencies.leader().topicDefaults();
-    }
-
-    @Override
-    public boolean flushesSynchronously() {
-        return dependencies
-                .node()
-                .status()
-                .membership()
-                .filter(Membership::usesAsyncFlush)
-                .isEmpty();
     }
 
     @Override

@@ -367,6 +367,15 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     void deleteTopic(DeleteTopicRequest request, AdminCall<DeleteTopicResponse> call) {
+        if (request.hasTopicId()
+                && dependencies
+                        .topics()
+                        .topic(request.getName())
+                        .filter(topic -> topic.topicId() == request.getTopicId())
+                        .isEmpty()) {
+            call.end(noSuchTopic(request.getName() + " with this ID"));
+            return;
+        }
         long now = clock.millis();
         long untilMillis = call.restorableUntil(request.getForGood(), now);
         call.propose(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {

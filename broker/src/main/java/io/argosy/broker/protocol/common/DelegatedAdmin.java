@@ -20,9 +20,6 @@ public interface DelegatedAdmin {
 
     TopicDefaults topicDefaults();
 
-    /** Returns whether this broker group acknowledges a message only after fsync. */
-    boolean flushesSynchronously();
-
     record DiskSpace(long totalBytes, long freeBytes) {}
 
     /** Describes the disk of this replica. May block on it. */

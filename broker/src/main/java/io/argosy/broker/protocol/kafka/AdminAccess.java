@@ -61,16 +61,27 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
                 && allows(call, Action.PUBLISH, Resource.TOPIC, topic);
     }
 
-    /** Records a missing permission on the cluster or a valid consumer group, even while access control only logs. */
+    /** Records a missing permission even while access control only logs. */
+    void requireCreate(KafkaCall<?> call, String topic) {
+        if (!mayAutoCreate(call, topic)) {
+            requireManage(call, Resource.TOPIC, topic, "creating a topic");
+        } else if (ResourceNames.topicNameError(topic).isEmpty()
+                && manageProblem(call, AccessPermission.forAction(Action.MANAGE, Resource.TOPIC, topic))
+                        .isPresent()) {
+            var unused = authorizer.allows(call.context(), Action.PUBLISH, Resource.TOPIC, topic);
+        }
+    }
+
+    /** Records a missing permission, except on an invalid consumer group, even while access control only logs. */
     void requireDescribe(KafkaCall<?> call, Resource resource, String name) {
-        boolean grantable = resource == Resource.CLUSTER
-                || ResourceNames.groupNameError(name).isEmpty();
+        boolean grantable =
+                resource != Resource.GROUP || ResourceNames.groupNameError(name).isEmpty();
         if (grantable && !ClientAuthorizer.hasAnyPermission(authorizer.table(), userOf(call), resource, name)) {
             var unused = authorizer.allows(call.context(), Action.DESCRIBE, resource, name);
         }
         if (!mayDescribe(call, resource, name)) {
             AccessPermission wanted = AccessPermission.forAction(Action.DESCRIBE, resource, name);
-            throw deny(call, resource, wanted, missingPermissionText(call, wanted));
+            throw deny(call, resource, wanted, wanted.denialText(userOf(call)));
         }
     }
 
@@ -93,17 +104,11 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
                                     + wanted);
         }
         if (!table.allows(userOf(call), wanted)) {
-            return Optional.of(missingPermissionText(call, wanted));
+            return Optional.of(wanted.denialText(userOf(call)));
         }
         return table.signaturesExpire() && !call.owner.login.isSecureChannel()
                 ? Optional.of("the request was sent in plaintext. Set security.protocol=SASL_SSL")
                 : Optional.empty();
-    }
-
-    private static String missingPermissionText(KafkaCall<?> call, AccessPermission wanted) {
-        return "user '" + userOf(call) + "' lacks the permission to " + wanted
-                + "; a superuser grants it with 'argosy acl grant " + userOf(call) + " " + wanted.toCliArguments()
-                + "'";
     }
 
     private AdminRejection deny(KafkaCall<?> call, Resource resource, AccessPermission wanted, String reason) {

@@ -12,6 +12,7 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CheckChangesRequest;
+import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.PlannedChange;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
@@ -50,6 +51,7 @@ final class AdminExchange {
     final AdminAccess access;
     final KafkaCall<?> call;
     private final KafkaError retriableError;
+    private final Map<String, CompletableFuture<TopicConfigs>> configsByBrokerGroup = new ConcurrentHashMap<>();
 
     /** @param retriableError the error for a temporary fault that has changed nothing */
     AdminExchange(
@@ -96,7 +98,15 @@ final class AdminExchange {
     /** Returns a result for each resource, in order. The action may throw an {@link AdminRejection}, or fail with one. */
     <T, V> CompletableFuture<List<V>> forEach(
             List<T> resources, Function<T, CompletableFuture<V>> action, BiFunction<T, AdminRejection, V> rejected) {
-        if (resources.size() > CONCURRENT_RESOURCES && !reserveOrClose(RESULT_BYTES * resources.size())) {
+        return forEach(resources, RESULT_BYTES, action, rejected);
+    }
+
+    <T, V> CompletableFuture<List<V>> forEach(
+            List<T> resources,
+            long resultBytes,
+            Function<T, CompletableFuture<V>> action,
+            BiFunction<T, AdminRejection, V> rejected) {
+        if (resources.size() > CONCURRENT_RESOURCES && !reserveOrClose(resultBytes * resources.size())) {
             return completedFuture(List.of());
         }
         var batch = new Batch<>(resources, action);
@@ -188,6 +198,15 @@ final class AdminExchange {
                 .thenCompose(found -> next.apply(new TopicLookup(this, found)));
     }
 
+    /** Asks the broker group, because routes have neither its voters nor its flush mode. */
+    CompletableFuture<TopicConfigs> configsIn(BrokerGroup group) {
+        return configsByBrokerGroup.computeIfAbsent(
+                group.name(),
+                name -> query(group, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
+                        .thenApply(status ->
+                                new TopicConfigs(admin, group.replicas().size(), status)));
+    }
+
     BrokerGroup ownBrokerGroup() {
         return services.routes().localBrokerGroups().get(0);
     }
@@ -202,7 +221,12 @@ final class AdminExchange {
         return sendAs(AdminAccess.auditedCaller(call), target, method, request, errors);
     }
 
-    <Q, A extends Message> CompletableFuture<A> sendAs(
+    /** Reads without the caller's permissions, so the response is not filtered. */
+    <Q, A extends Message> CompletableFuture<A> query(BrokerGroup target, MethodDescriptor<Q, A> method, Q request) {
+        return sendAs(PassedOnBy.getDefaultInstance(), target, method, request, any -> retriableError);
+    }
+
+    private <Q, A extends Message> CompletableFuture<A> sendAs(
             PassedOnBy caller,
             BrokerGroup target,
             MethodDescriptor<Q, A> method,

@@ -21,6 +21,9 @@ record ConfigAdminHandler(AdminExchange exchange) {
     private static final byte TOPIC = 2;
     private static final byte BROKER = 4;
 
+    /** The memory for the settings of one resource, with their synonyms. */
+    private static final long DESCRIPTION_BYTES = 2048;
+
     CompletableFuture<DescribeConfigs.Response> describe(DescribeConfigs.Request request) {
         return exchange.withTopics(
                         request.resources().stream()
@@ -29,6 +32,7 @@ record ConfigAdminHandler(AdminExchange exchange) {
                         List.of(),
                         topics -> exchange.forEach(
                                 request.resources(),
+                                DESCRIPTION_BYTES,
                                 resource -> configsOf(resource, topics)
                                         .thenApply(configs -> described(request, resource, configs)),
                                 (resource, rejection) -> new DescribeConfigs.Result(
@@ -44,14 +48,14 @@ record ConfigAdminHandler(AdminExchange exchange) {
         String name = resource.resourceName();
         if (isBroker(resource.resourceType(), name, topics.cluster)) {
             // The empty name asks for the defaults that were changed at run time.
-            return completedFuture(
-                    name.isEmpty()
-                            ? List.of()
-                            : configsIn(exchange.ownBrokerGroup()).ofBroker());
+            return name.isEmpty()
+                    ? completedFuture(List.of())
+                    : exchange.configsIn(exchange.ownBrokerGroup()).thenApply(TopicConfigs::ofBroker);
         }
         BrokerGroup host =
                 topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
-        return retentionMillis(host, name).thenApply(configsIn(host)::ofTopic);
+        exchange.access.requireDescribe(exchange.call, Resource.TOPIC, name);
+        return exchange.configsIn(host).thenCombine(retentionMillis(host, name), TopicConfigs::ofTopic);
     }
 
     /** Asks the leader, because the lookup on a follower waits only for changes that affect routes. */
@@ -72,10 +76,6 @@ record ConfigAdminHandler(AdminExchange exchange) {
                 .build();
         return exchange.send(host, AdminGrpc.getDescribeTopicMethod(), request, AdminExchange::topicError)
                 .thenApply(response -> response.getTopic().getRetentionMillis());
-    }
-
-    private TopicConfigs configsIn(BrokerGroup group) {
-        return new TopicConfigs(exchange.admin, group.replicas().size());
     }
 
     /** Returns false for a topic, and throws unless the resource is otherwise a broker that the caller may describe here. */
@@ -162,16 +162,20 @@ record ConfigAdminHandler(AdminExchange exchange) {
         TopicConfigs.requireWellFormed(resource.configs());
         BrokerGroup host =
                 topics.find(name).orElseThrow(() -> TopicLookup.unknown(name)).host();
-        TopicConfigs configs = configsIn(host);
-        TopicConfigs.Update update = configs.parse(resource.configs());
-        if (!validateOnly) {
-            update.logIgnored(name);
-        }
-        if (update.retentionMillis().isEmpty() && !resetsOthers) {
-            return completedFuture(EmptyResult.DONE);
-        }
-        long retention = update.retentionMillis().orElse(configs.defaultRetentionMillis());
-        return exchange.alterTopic(
-                host, AlterTopicRequest.newBuilder().setName(name).setRetentionMillis(retention), validateOnly);
+        return exchange.configsIn(host).thenCompose(configs -> {
+            TopicConfigs.Update update = configs.parse(resource.configs());
+            if (!validateOnly) {
+                update.logIgnored(name);
+            }
+            if (update.retentionMillis().isEmpty() && !resetsOthers) {
+                return completedFuture(EmptyResult.DONE);
+            }
+            CompletableFuture<Long> retention = update.retentionMillis().isPresent()
+                    ? completedFuture(update.retentionMillis().getAsLong())
+                    : retentionMillis(host, name).thenApply(configs::retentionAfterOmission);
+            return retention.thenCompose(millis -> exchange.alterTopic(
+                            host, AlterTopicRequest.newBuilder().setName(name).setRetentionMillis(millis), validateOnly)
+                    .thenApply(done -> EmptyResult.DONE));
+        });
     }
 }

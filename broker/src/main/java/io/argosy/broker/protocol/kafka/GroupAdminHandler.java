@@ -9,11 +9,13 @@ import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
 import io.argosy.broker.state.group.GroupGeneration;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteGroupResponse;
 import io.argosy.proto.v1.DeleteOffsetsRequest;
+import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListGroupsRequest;
-import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.proto.v1.PlannedChange;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.name.Namespaces;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -44,6 +47,9 @@ record GroupAdminHandler(AdminExchange exchange) {
     private static final String TYPE = "classic";
     private static final String STABLE = "Stable";
     private static final int PAGE_SIZE = 10_000;
+
+    /** The memory for a listed consumer group, without the characters of its name. */
+    private static final long LISTED_GROUP_BYTES = 128;
 
     /** Clients ask every node, and concatenate the lists. */
     CompletableFuture<ListGroups.Response> list(ListGroups.Request request) {
@@ -106,11 +112,17 @@ record GroupAdminHandler(AdminExchange exchange) {
                 return completedFuture(coordinated);
             }
             Map<String, GroupGeneration> groups = new ConcurrentSkipListMap<>(coordinated.get());
-            boolean complete = names.filter(groups.keySet()::containsAll).isPresent();
+            Optional<NavigableSet<String>> missing = names.map(wanted -> wanted.stream()
+                    .filter(name -> !groups.containsKey(name)
+                            && ResourceNames.groupNameError(name).isEmpty())
+                    .collect(Collectors.toCollection(TreeSet::new)));
+            Consumer<String> add = name -> groups.putIfAbsent(name, GroupGeneration.NONE);
             // As in Kafka, a list lacks the consumer groups of unavailable brokers.
             var lookups = otherBrokerGroups(cluster).stream()
-                    .filter(other -> !complete && (responds(other, cluster) || names.isPresent()))
-                    .map(other -> forEachGroupIn(other, "", name -> groups.putIfAbsent(name, GroupGeneration.NONE)));
+                    .filter(other -> responds(other, cluster) || names.isPresent())
+                    .map(other -> missing.isPresent()
+                            ? forEachNamedGroupIn(other, missing.get(), add)
+                            : forEachGroupIn(other, "", add));
             return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
                     .thenApply(done -> {
                         groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
@@ -139,18 +151,43 @@ record GroupAdminHandler(AdminExchange exchange) {
                 .setAfter(after)
                 .setLimit(PAGE_SIZE)
                 .build();
-        return exchange.sendAs(
-                        PassedOnBy.getDefaultInstance(),
-                        other,
-                        AdminGrpc.getListGroupsMethod(),
-                        request,
-                        any -> KafkaError.NOT_COORDINATOR)
-                .thenCompose(page -> {
-                    page.getGroupsList().forEach(action);
-                    return page.getMore()
-                            ? forEachGroupIn(other, page.getGroups(page.getGroupsCount() - 1), action)
-                            : completedFuture(EmptyResult.DONE);
-                });
+        return exchange.query(other, AdminGrpc.getListGroupsMethod(), request).thenCompose(page -> {
+            if (!exchange.call.tryReserveSessionMemory(
+                    page.getSerializedSize() + LISTED_GROUP_BYTES * page.getGroupsCount())) {
+                throw exchange.retriable("there is no memory for the list of consumer groups; try again");
+            }
+            page.getGroupsList().forEach(action);
+            return page.getMore()
+                    ? forEachGroupIn(other, page.getGroups(page.getGroupsCount() - 1), action)
+                    : completedFuture(EmptyResult.DONE);
+        });
+    }
+
+    /** Each page starts at a wanted name, and has at most as many names as the client has sent. */
+    private CompletableFuture<EmptyResult> forEachNamedGroupIn(
+            BrokerGroup other, NavigableSet<String> names, Consumer<String> action) {
+        if (names.isEmpty()) {
+            return completedFuture(EmptyResult.DONE);
+        }
+        var request = ListGroupsRequest.newBuilder()
+                .setAfter(justBefore(names.first()))
+                .setLimit(Math.min(PAGE_SIZE, names.size()))
+                .build();
+        return exchange.query(other, AdminGrpc.getListGroupsMethod(), request).thenCompose(page -> {
+            page.getGroupsList().stream().filter(names::contains).forEach(action);
+            return page.getMore()
+                    ? forEachNamedGroupIn(
+                            other,
+                            names.tailSet(page.getGroups(page.getGroupsCount() - 1), /* inclusive= */ false),
+                            action)
+                    : completedFuture(EmptyResult.DONE);
+        });
+    }
+
+    /** Returns a string that sorts between a valid name and all smaller valid names. */
+    private static String justBefore(String name) {
+        int last = name.length() - 1;
+        return name.substring(0, last) + (char) (name.charAt(last) - 1) + Character.MAX_VALUE;
     }
 
     /** Starts one lookup for all names that the caller may see, and returns the access to its result. */
@@ -245,12 +282,44 @@ record GroupAdminHandler(AdminExchange exchange) {
             throw exchange.retriable(
                     "an unavailable broker group may have offsets of consumer group " + name + "; try again");
         }
+        var checks = others.stream()
+                .map(other -> requireConsumersKnownIn(other, name)
+                        .thenCompose(known -> requireNoConsumersIn(other, name, "")));
         // The coordinator goes first, because only it can reject a member that has just joined.
-        CompletableFuture<?> deleted = deleteIn(exchange.ownBrokerGroup(), name);
+        CompletableFuture<?> deleted = CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(passed -> deleteIn(exchange.ownBrokerGroup(), name));
         for (BrokerGroup other : others) {
             deleted = deleted.thenCompose(done -> deleteIn(other, name));
         }
         return deleted.thenApply(done -> new DeleteGroups.Result(name, KafkaError.NONE));
+    }
+
+    /** Fails while consumers may still be reconnecting to a new leader. */
+    private CompletableFuture<?> requireConsumersKnownIn(BrokerGroup host, String name) {
+        var request = CheckChangesRequest.newBuilder()
+                .addChanges(PlannedChange.newBuilder().setDeleteGroup(name))
+                .build();
+        return exchange.query(host, AdminGrpc.getCheckChangesMethod(), request).thenAccept(response -> {
+            if (response.containsRejections(0)) {
+                throw exchange.retriable(response.getRejectionsOrThrow(0));
+            }
+        });
+    }
+
+    private CompletableFuture<EmptyResult> requireNoConsumersIn(BrokerGroup host, String name, String after) {
+        var request =
+                ListClientsRequest.newBuilder().setGroup(name).setAfter(after).build();
+        return exchange.query(host, AdminGrpc.getListClientsMethod(), request).thenCompose(page -> {
+            if (page.getClientsList().stream().anyMatch(client -> client.getLeftMillis() == 0)) {
+                throw hasMembers(name);
+            }
+            return page.getMore()
+                    ? requireNoConsumersIn(
+                            host,
+                            name,
+                            page.getClients(page.getClientsCount() - 1).getClientId())
+                    : completedFuture(EmptyResult.DONE);
+        });
     }
 
     private CompletableFuture<DeleteGroupResponse> deleteIn(BrokerGroup host, String name) {

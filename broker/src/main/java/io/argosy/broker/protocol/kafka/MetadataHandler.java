@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /** Handles Metadata and DescribeCluster. A Raft leader leads all partitions of a topic. Each broker group names its own as the controller. */
 record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operations) {
     private static final String CLUSTER_ID = "argosy";
-    private static final UUID NO_TOPIC_ID = new UUID(0, 0);
+    static final UUID NO_TOPIC_ID = new UUID(0, 0);
     private static final int NO_LEADER = -1;
     private static final int NO_EPOCH = -1;
     private static final int FIRST_VERSION_WITH_LOOKUP_BY_ID = 12;

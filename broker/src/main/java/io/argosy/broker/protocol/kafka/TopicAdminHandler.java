@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.kafka;
 
+import static io.argosy.broker.protocol.kafka.MetadataHandler.NO_TOPIC_ID;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.argosy.broker.api.ClusterMetadataApi;
@@ -7,6 +8,7 @@ import io.argosy.broker.protocol.kafka.TopicLookup.HostedTopic;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
@@ -28,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles CreateTopics, DeleteTopics, CreatePartitions and DescribeLogDirs, on any replica. */
 record TopicAdminHandler(AdminExchange exchange) {
-    static final UUID NO_ID = new UUID(0, 0);
 
     private static final short UNSPECIFIED = -1;
     private static final long PARTITION_BYTES = 48;
@@ -46,7 +47,7 @@ record TopicAdminHandler(AdminExchange exchange) {
                                 topic -> create(topic, topics, request.validateOnly()),
                                 (topic, rejection) -> new CreateTopics.Result(
                                         topic.name(),
-                                        NO_ID,
+                                        NO_TOPIC_ID,
                                         rejection.error,
                                         rejection.reason,
                                         UNSPECIFIED,
@@ -58,9 +59,7 @@ record TopicAdminHandler(AdminExchange exchange) {
     private CompletableFuture<CreateTopics.Result> create(
             CreateTopics.RequestTopic topic, TopicLookup topics, boolean validateOnly) {
         String name = topic.name();
-        if (!exchange.access.mayAutoCreate(exchange.call, name)) {
-            requireManage(name, "creating a topic");
-        }
+        exchange.access.requireCreate(exchange.call, name);
         if (topics.find(name).isPresent()) {
             throw new AdminRejection(KafkaError.TOPIC_ALREADY_EXISTS, "topic " + name + " already exists");
         }
@@ -69,6 +68,12 @@ record TopicAdminHandler(AdminExchange exchange) {
                     KafkaError.INVALID_TOPIC_EXCEPTION, "only the broker creates retry and dead-letter topics");
         }
         BrokerGroup host = topics.hostForNewTopic(name);
+        return exchange.configsIn(host).thenCompose(configs -> createIn(host, configs, topic, validateOnly));
+    }
+
+    private CompletableFuture<CreateTopics.Result> createIn(
+            BrokerGroup host, TopicConfigs configs, CreateTopics.RequestTopic topic, boolean validateOnly) {
+        String name = topic.name();
         short replicas = (short) host.replicas().size();
         requireNoAssignments(topic.assignments());
         if (topic.replicationFactor() != UNSPECIFIED
@@ -82,7 +87,6 @@ record TopicAdminHandler(AdminExchange exchange) {
         int defaultCount = defaults.autoCreate().queueCount();
         int count = topic.numPartitions() == UNSPECIFIED ? defaultCount : topic.numPartitions();
         requirePartitionCount(count, TopicLimits.QUEUES_MIN, "a topic");
-        var configs = new TopicConfigs(exchange.admin, replicas);
         TopicConfigs.Update update = configs.parse(TopicConfigs.asChanges(topic.configs()));
         long retention = update.retentionMillis().orElse(configs.defaultRetentionMillis());
         if (count > Math.max(defaultCount, TopicLimits.PRODUCER_QUEUES_MAX)) {
@@ -105,7 +109,7 @@ record TopicAdminHandler(AdminExchange exchange) {
         if (validateOnly) {
             return exchange.validateTopic(
                             host, AlterTopicRequest.newBuilder().setName(name).setQueueCount(count))
-                    .thenApply(valid -> result.apply(NO_ID));
+                    .thenApply(valid -> result.apply(NO_TOPIC_ID));
         }
         var creation = CreateTopicRequest.newBuilder()
                 .setName(name)
@@ -117,7 +121,7 @@ record TopicAdminHandler(AdminExchange exchange) {
                     return result.apply(host.groupUuid()
                             .map(group -> ClusterMetadataApi.topicUuid(
                                     group, created.getTopic().getTopicId()))
-                            .orElse(NO_ID));
+                            .orElse(NO_TOPIC_ID));
                 });
     }
 
@@ -170,13 +174,13 @@ record TopicAdminHandler(AdminExchange exchange) {
     CompletableFuture<DeleteTopics.Response> delete(DeleteTopics.Request request) {
         List<DeleteTopics.RequestTopic> named = Stream.concat(
                         request.topics().stream(),
-                        request.topicNames().stream().map(name -> new DeleteTopics.RequestTopic(name, NO_ID)))
+                        request.topicNames().stream().map(name -> new DeleteTopics.RequestTopic(name, NO_TOPIC_ID)))
                 .toList();
         return exchange.withTopics(
                         named.stream().flatMap(topic -> Stream.ofNullable(topic.name())),
                         named.stream()
                                 .map(DeleteTopics.RequestTopic::topicId)
-                                .filter(id -> !id.equals(NO_ID))
+                                .filter(id -> !id.equals(NO_TOPIC_ID))
                                 .toList(),
                         topics -> exchange.forEachUnique(
                                 named,
@@ -188,14 +192,25 @@ record TopicAdminHandler(AdminExchange exchange) {
     }
 
     private CompletableFuture<DeleteTopics.Result> delete(DeleteTopics.RequestTopic named, TopicLookup topics) {
-        if ((named.name() == null) == named.topicId().equals(NO_ID)) {
+        if ((named.name() == null) == named.topicId().equals(NO_TOPIC_ID)) {
             throw new AdminRejection(KafkaError.INVALID_REQUEST, "give either the name or the ID of a topic");
         }
+        boolean byId = named.name() == null;
         String name = named.name() == null ? topics.require(named.topicId()).name() : named.name();
         requireManage(name, "deleting a topic");
-        HostedTopic topic = topics.require(name);
-        var deletion = DeleteTopicRequest.newBuilder().setName(name).build();
-        return exchange.send(topic.host(), AdminGrpc.getDeleteTopicMethod(), deletion, AdminExchange::topicError)
+        HostedTopic topic = byId ? topics.require(named.topicId()) : topics.require(name);
+        var deletion = DeleteTopicRequest.newBuilder().setName(name);
+        if (byId) {
+            // The last four bytes are the ID within the broker group.
+            deletion.setTopicId((int) topic.id().getLeastSignificantBits());
+        }
+        return exchange.send(
+                        topic.host(),
+                        AdminGrpc.getDeleteTopicMethod(),
+                        deletion.build(),
+                        code -> byId && code == AdminCode.ADMIN_CODE_NOT_FOUND
+                                ? KafkaError.UNKNOWN_TOPIC_ID
+                                : AdminExchange.topicError(code))
                 .thenApply(done -> new DeleteTopics.Result(name, topic.id(), KafkaError.NONE, null));
     }
 

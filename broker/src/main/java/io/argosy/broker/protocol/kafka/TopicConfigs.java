@@ -3,6 +3,9 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
 import io.argosy.broker.protocol.kafka.IncrementalAlterConfigs.Change;
 import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.MemberInfo;
 import io.argosy.server.listener.ClientListenerFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,9 +24,10 @@ import org.slf4j.LoggerFactory;
  * Translates Kafka's settings. Only the retention varies by topic. Another setting is accepted if the broker already
  * behaves as it demands, or if it only tunes Kafka's files. Descriptions have only values that are in effect.
  *
- * @param replicas the size of the topic's broker group
+ * @param replicas the size of the topic's broker group, including learners
+ * @param host the status of one of its replicas
  */
-record TopicConfigs(DelegatedAdmin admin, int replicas) {
+record TopicConfigs(DelegatedAdmin admin, int replicas, DescribeReplicaResponse host) {
     private static final Logger log = LoggerFactory.getLogger(TopicConfigs.class);
 
     // The operations of a change.
@@ -131,13 +135,23 @@ record TopicConfigs(DelegatedAdmin admin, int replicas) {
         return admin.topicDefaults().retention().toMillis();
     }
 
-    private int majority() {
-        return replicas / 2 + 1;
+    /** Returns the default, unless it is shorter: deleting records needs an explicit request. */
+    long retentionAfterOmission(long currentMillis) {
+        long defaultMillis = defaultRetentionMillis();
+        if (defaultMillis < currentMillis) {
+            throw invalid("omitting retention.ms would shorten the retention to the default; add retention.ms="
+                    + currentMillis + " to keep it, or retention.ms=" + defaultMillis + " to shorten it");
+        }
+        return defaultMillis;
+    }
+
+    static int majorityOf(DescribeReplicaResponse host) {
+        return (int) host.getMembersList().stream().filter(MemberInfo::getVoter).count() / 2 + 1;
     }
 
     List<Config> ofTopic(long retentionMillis) {
         List<Config> configs = new ArrayList<>(FIXED);
-        configs.add(new Config(MIN_IN_SYNC, INT, majority(), "every write waits for a majority of the replicas"));
+        configs.add(new Config(MIN_IN_SYNC, INT, majorityOf(host), "every write waits for a majority of the replicas"));
         configs.add(new Config(
                 RETENTION,
                 "log.retention.ms",
@@ -221,8 +235,8 @@ record TopicConfigs(DelegatedAdmin admin, int replicas) {
                         TopicLimits.RETENTION_MAX.toMillis(),
                         "neither purging a topic nor unlimited retention is supported"));
             } else if (name.equals(MIN_IN_SYNC)) {
-                number(name, value, 1, majority(), "every write waits for a majority of the replicas");
-            } else if (FLUSH.contains(name) && !admin.flushesSynchronously()) {
+                number(name, value, 1, majorityOf(host), "every write waits for a majority of the replicas");
+            } else if (FLUSH.contains(name) && host.getFlush() == FlushMode.FLUSH_MODE_ASYNC) {
                 throw invalid(
                         name + " cannot be set for one topic; remove it, or turn on fsync with 'argosy raft flush'");
             } else if (!FLUSH.contains(name) && !TUNING.contains(name)) {

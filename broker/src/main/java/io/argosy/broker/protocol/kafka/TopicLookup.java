@@ -70,7 +70,7 @@ final class TopicLookup {
         if (error == null) {
             return Optional.of(new HostedTopic(
                     topic.name().orElseThrow(),
-                    topic.uuid().orElse(TopicAdminHandler.NO_ID),
+                    topic.uuid().orElse(MetadataHandler.NO_TOPIC_ID),
                     topic.queueCount(),
                     hostOf(topic)));
         }

@@ -16,6 +16,9 @@ import java.util.stream.Stream;
  */
 public record AccessPermission(Action action, Resource resource, String name, boolean isPrefixMatch) {
 
+    /** Truncates a permission in an error message. Enough for the longest valid resource name. */
+    private static final int PERMISSION_CHARS_MAX = 200;
+
     public enum Action {
         PUBLISH(GrantedAction.GRANTED_ACTION_PUBLISH),
         SUBSCRIBE(GrantedAction.GRANTED_ACTION_SUBSCRIBE),
@@ -148,6 +151,21 @@ public record AccessPermission(Action action, Resource resource, String name, bo
     /** Returns the shell-quoted arguments with which {@code argosy acl grant USER} grants this permission. */
     public String toCliArguments() {
         return lowerCase(action) + ' ' + ShellQuoting.quote(resourceText());
+    }
+
+    /** Says that an administrative request lacks this permission, and how to grant it. */
+    public String denialText(String user) {
+        String shown = truncatedResourceText();
+        return "user '" + user + "' lacks the permission to " + lowerCase(action) + " " + shown
+                + "; a superuser grants it with 'argosy acl grant " + user + " " + lowerCase(action) + " "
+                + ShellQuoting.quote(shown) + "'";
+    }
+
+    /** Like {@link #resourceText}, for a name that has not been validated. */
+    public String truncatedResourceText() {
+        String text = toString();
+        String shown = text.length() > PERMISSION_CHARS_MAX ? text.substring(0, PERMISSION_CHARS_MAX) + "..." : text;
+        return shown.substring(shown.indexOf(' ') + 1);
     }
 
     /** Returns a human-readable form, such as {@code publish topic:orders}. */
