@@ -8,7 +8,6 @@ import io.argosy.broker.leader.cluster.ForwardedBatch;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
-import io.argosy.proto.v1.AutoCreateTopicsRequest;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.PeerChannels;
@@ -46,10 +45,7 @@ public final class BrokerGroupRpcClient implements BrokerGroupNetwork, AutoClose
 
     @Override
     public CompletableFuture<Map<String, BrokerError>> autoCreate(String address, String user, List<String> topics) {
-        var request = AutoCreateTopicsRequest.newBuilder()
-                .setUser(user)
-                .addAllTopics(topics)
-                .build();
+        var request = RemoteMetadataLeader.autoCreateRequest(user, topics);
         return send(address, AdminGrpc.getAutoCreateTopicsMethod(), request, response -> response.getStatus())
                 .thenApply(RemoteMetadataLeader::rejectionsOf);
     }

@@ -36,12 +36,15 @@ record RemoteMetadataLeader(PeerAdminClient client, ReplicaId leader) implements
 
     @Override
     public CompletableFuture<Map<String, BrokerError>> autoCreate(String user, List<String> topics) {
-        var request = AutoCreateTopicsRequest.newBuilder()
+        return client.send(leader, AdminGrpc.getAutoCreateTopicsMethod(), autoCreateRequest(user, topics))
+                .thenApply(RemoteMetadataLeader::rejectionsOf);
+    }
+
+    static AutoCreateTopicsRequest autoCreateRequest(String user, List<String> topics) {
+        return AutoCreateTopicsRequest.newBuilder()
                 .setUser(user)
                 .addAllTopics(topics)
                 .build();
-        return client.send(leader, AdminGrpc.getAutoCreateTopicsMethod(), request)
-                .thenApply(RemoteMetadataLeader::rejectionsOf);
     }
 
     static Map<String, BrokerError> rejectionsOf(AutoCreateTopicsResponse response) {

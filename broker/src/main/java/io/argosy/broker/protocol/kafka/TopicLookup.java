@@ -5,14 +5,12 @@ import io.argosy.broker.api.ClusterMetadataApi.Cluster;
 import io.argosy.broker.api.ClusterMetadataApi.Description;
 import io.argosy.broker.api.ClusterMetadataApi.Replicas;
 import io.argosy.broker.api.ClusterMetadataApi.Topic;
-import io.argosy.broker.api.ErrorCode;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,12 +24,10 @@ final class TopicLookup {
     private final AdminExchange exchange;
     private final Map<String, Topic> byName = new HashMap<>();
     private final Map<UUID, Topic> byId = new HashMap<>();
-    private final List<BrokerGroup> brokerGroups;
 
     TopicLookup(AdminExchange exchange, Description description) {
         this.exchange = exchange;
         this.cluster = description.cluster();
-        this.brokerGroups = cluster.routes();
         for (Topic topic : description.topics()) {
             topic.name().ifPresent(name -> byName.put(name, topic));
             topic.uuid().ifPresent(id -> byId.put(id, topic));
@@ -58,9 +54,6 @@ final class TopicLookup {
     /** A topic that the caller may not see is unknown. */
     HostedTopic require(UUID id) {
         return Optional.ofNullable(byId.get(id))
-                .filter(topic -> topic.error()
-                        .filter(error -> error.code() == ErrorCode.FORBIDDEN)
-                        .isEmpty())
                 .flatMap(this::resolve)
                 .orElseThrow(() -> new AdminRejection(KafkaError.UNKNOWN_TOPIC_ID, "there is no topic with this ID"));
     }
@@ -85,7 +78,7 @@ final class TopicLookup {
 
     private BrokerGroup hostOf(Topic topic) {
         Optional<String> host = topic.host().map(Replicas::brokerGroup);
-        return brokerGroups.stream()
+        return cluster.routes().stream()
                 .filter(group -> host.equals(Optional.of(group.name())))
                 .findFirst()
                 .orElseThrow(() -> exchange.retriable("the topic's broker group is unavailable; try again"));
@@ -93,9 +86,9 @@ final class TopicLookup {
 
     /** Chooses as auto-creation does, so that a concurrent first message cannot create the topic a second time. */
     BrokerGroup hostForNewTopic(String name) {
-        return RouteEncoder.brokerGroupForNewTopic(name, brokerGroups)
+        return RouteEncoder.brokerGroupForNewTopic(name, cluster.routes())
                 .orElseGet(() -> Collections.min(
-                        TopicPlacementPolicy.rankGroups(name, brokerGroups, BrokerGroup::name),
+                        TopicPlacementPolicy.rankGroups(name, cluster.routes(), BrokerGroup::name),
                         BrokerGroup.PREFERRED_FIRST));
     }
 }
