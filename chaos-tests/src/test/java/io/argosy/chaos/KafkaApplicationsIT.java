@@ -27,8 +27,7 @@ class KafkaApplicationsIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = TestCluster.start(
-                "kafka-applications", Map.of("ARGOSY_CLIENT_KAFKA", "true", "ARGOSY_TOPIC_QUEUES", "2"));
+        cluster = TestCluster.start("kafka-applications", Map.of("ARGOSY_TOPIC_QUEUES", "2"));
         sendForeignMessages();
     }
 

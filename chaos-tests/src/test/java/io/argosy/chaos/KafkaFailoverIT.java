@@ -40,8 +40,6 @@ import org.junit.jupiter.api.Timeout;
 class KafkaFailoverIT {
     private static final int KILLS = Integer.getInteger("argosy.kills", 200);
     private static final Map<String, String> SETTINGS = Map.of(
-            "ARGOSY_CLIENT_KAFKA",
-            "true",
             // A restart scans the last segment, with its preallocated space.
             "ARGOSY_RAFT_SEGMENT_SIZE",
             "1MiB",

@@ -69,8 +69,7 @@ class KafkaInteroperabilityIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = TestCluster.start(
-                "kafka-interoperability", 1, Map.of("ARGOSY_CLIENT_KAFKA", "true", "ARGOSY_TOPIC_QUEUES", "1"));
+        cluster = TestCluster.start("kafka-interoperability", 1, Map.of("ARGOSY_TOPIC_QUEUES", "1"));
         client = cluster.newClient();
         cluster.runCli("topic", "create", SAMPLES);
         for (String codec : CODECS) {

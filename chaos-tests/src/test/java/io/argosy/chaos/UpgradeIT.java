@@ -70,7 +70,7 @@ class UpgradeIT {
     private void start(Release release, String name) throws IOException {
         oldCluster =
                 TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()));
-        cluster = oldCluster.withEnvironment(Map.of("ARGOSY_CLIENT_KAFKA", "true"));
+        cluster = oldCluster.withEnvironment(Map.of());
     }
 
     /** Sends messages one at a time and consumes them, with RocketMQ gRPC clients. */
