@@ -24,6 +24,7 @@ final class SaslHandler {
     /** Slows down guessing, and hides how long the check has taken. */
     private static final long FAILURE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Exceeds the longest user name, so a truncated name matches no user. */
     private static final int USER_CHARS_MAX = 128;
 
     private final Map<String, Function<ByteString, SaslStep>> mechanisms = new TreeMap<>();

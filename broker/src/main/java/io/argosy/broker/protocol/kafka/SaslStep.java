@@ -7,7 +7,7 @@ import java.security.MessageDigest;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** What a SASL mechanism makes of a client's token. A mechanism knows no users, and looks up no secrets. */
+/** The result of evaluating a client's SASL token. The mechanism leaves the lookup of users and secrets to its caller. */
 sealed interface SaslStep {
     /** The client gets {@code token}, and {@code next} evaluates its response. */
     record Challenge(ByteString token, Function<ByteString, SaslStep> next) implements SaslStep {}
