@@ -16,10 +16,12 @@ import io.argosy.proto.v1.ChangeMembershipRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.FlushMode;
 import io.argosy.proto.v1.NoteKind;
+import io.argosy.server.listener.ClientLimits;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -32,9 +34,12 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -122,6 +127,47 @@ final class KafkaAdminClusterTest {
                 assertRejected(kafka.deleteGroup("billing"), Errors.NON_EMPTY_GROUP, "");
                 assertThat(kafka.committed("billing")).contains(local);
             }
+        }
+    }
+
+    @Test
+    void resultsNeedSessionMemoryAndReleaseIt(@TempDir Path directory) throws Exception {
+        try (var cluster = LocalCluster.start(directory, 1);
+                var kafka = KafkaAdminClient.connect(cluster.broker(1))) {
+            kafka.create("local", 1).get();
+            startSecondBrokerGroup(cluster, kafka);
+            kafka.commit("billing", new TopicPartition("remote", 0));
+            Broker broker = cluster.broker(1);
+            var memory = FieldSupport.extraction()
+                    .fieldValue("replica.clientLimits", ClientLimits.class, broker)
+                    .sessionMemoryBudget();
+            var manyGroups = new DescribeGroupsRequestData().setGroups(Collections.nCopies(200, "billing"));
+            var allSizes = new DescribeLogDirsRequestData().setTopics(null);
+
+            // The last quarter is for small reservations, so the request fits but its results do not.
+            long quarter = memory.capacityBytes() / 4;
+            memory.forceReserve(memory.capacityBytes() - quarter);
+            assertThat(closesConnection(broker, manyGroups)).isTrue();
+            assertThat(closesConnection(broker, allSizes)).isFalse();
+
+            memory.forceReserve(quarter);
+            assertThat(closesConnection(broker, allSizes)).isTrue();
+            try (var client = new KafkaTestClient(broker.clientAddress().port())) {
+                ListGroupsResponseData list = client.call(new ListGroupsRequestData(), 0);
+                assertThat(list.errorCode()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE.code());
+            }
+
+            memory.release(memory.capacityBytes());
+            assertThat(closesConnection(broker, manyGroups)).isFalse();
+            assertThat(kafka.groups()).containsExactly("billing");
+            await().untilAsserted(() -> assertThat(memory.usedBytes()).isZero());
+        }
+    }
+
+    private static boolean closesConnection(Broker broker, ApiMessage request) {
+        try (var client = new KafkaTestClient(broker.clientAddress().port())) {
+            client.send(request, 2);
+            return client.isClosedByBroker();
         }
     }
 
