@@ -446,6 +446,8 @@ class RemotingMessagesTest {
 
     /** With a limit of 1 retry. */
     private static ReceivedFrame sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
+        // The message was pulled from the leader, so the follower may not know its topic yet.
+        awaitViewMessage("%032X".formatted(message.commitLogOffset()));
         Map<String, String> usual = Map.of(
                 "group",
                 group,
