@@ -125,7 +125,15 @@ final class ListenerMethod implements MessageListener {
             return message -> UTF_8.decode(message.decompressedBody()).toString();
         }
         MessageTypes.rejectMessageTypeAsPayloadParameter(ResolvableType.forMethodParameter(parameter));
-        MessageConverter found = converter.apply(type);
+        MessageConverter found;
+        try {
+            found = converter.apply(type);
+        } catch (IllegalArgumentException e) {
+            throw type == List.class
+                    ? new IllegalArgumentException(
+                            "a batch listener needs batchSize. As the payload of one message, " + e.getMessage(), e)
+                    : e;
+        }
         boolean takesList = type.isArray() || Collection.class.isAssignableFrom(type);
         return message -> {
             byte[] body = message.body();

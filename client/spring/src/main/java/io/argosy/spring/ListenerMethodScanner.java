@@ -155,10 +155,15 @@ record ListenerMethodScanner(
             ListenerMethod target =
                     new ListenerMethod(bean, method, type, batch, new PayloadConverters(beans)::forType);
             if (batch) {
-                consumer.batchListener(
-                        parseCount(batchSize, "batchSize is a number of messages"),
-                        batchWait.isEmpty() ? BATCH_WAIT_DEFAULT : DurationStyle.detectAndParse(batchWait),
-                        target::consumeBatch);
+                int size = parseCount(batchSize, "batchSize is a number of messages");
+                try {
+                    consumer.batchListener(
+                            size,
+                            batchWait.isEmpty() ? BATCH_WAIT_DEFAULT : DurationStyle.detectAndParse(batchWait),
+                            target::consumeBatch);
+                } catch (IllegalArgumentException e) {
+                    throw new IllegalArgumentException("invalid batchSize or batchWait: " + e.getMessage(), e);
+                }
             } else if (batchWait.isEmpty()) {
                 consumer.listener(target);
             } else {

@@ -95,6 +95,16 @@ final class InvalidListenersTest {
         void on(String body) {}
     }
 
+    static final class EmptyBatch {
+        @ArgosyListener(topic = "t", group = "g", batchSize = "0")
+        void on(List<String> bodies) {}
+    }
+
+    static final class InvalidWait {
+        @ArgosyListener(topic = "t", group = "g", batchSize = "5", batchWait = "soon")
+        void on(List<String> bodies) {}
+    }
+
     static final class HeaderOnly {
         @ArgosyListener(topic = "t", group = "g")
         void on(@Header("country") String country) {}
@@ -113,6 +123,9 @@ final class InvalidListenersTest {
                 arguments(new TwoBodies(), "Only a ReceivedMessage may follow"),
                 arguments(new BatchWithoutList(), "each parameter must be a List"),
                 arguments(new WaitWithoutBatch(), "batchWait requires batchSize"),
+                arguments(new EmptyBatch(), "invalid batchSize or batchWait: maxMessages"),
+                arguments(new InvalidWait(), "invalid batchSize or batchWait: 'soon'"),
+                arguments(new Taking<List<String>>() {}, "a batch listener needs batchSize"),
                 arguments(new HeaderOnly(), "would receive the body"),
                 arguments(new Taking<MessageHeaders>() {}, "would receive the body"),
                 arguments(new Taking<Message>() {}, "is a message type"),
