@@ -54,7 +54,7 @@ final class BroadcastScenarios {
         Wait.until(
                 "the offset",
                 () -> first.getOffsetStore().readOffset(c.queue(0), ReadOffsetType.READ_FROM_MEMORY) == 2);
-        first.shutdown();
+        c.stop(first);
         c.send("c");
         Inbox inbox = new Inbox();
         member(c, inbox.accepting(), "*", "instanceName", c.topic);
@@ -66,6 +66,7 @@ final class BroadcastScenarios {
     static void queueAddedWhileRunning(Context c) throws Exception {
         c.createTopic(1);
         c.send("before the start");
+        c.awaitMaxOffset(0, 1);
         Inbox inbox = new Inbox();
         DefaultMQPushConsumer consumer = member(
                 c,
@@ -81,6 +82,7 @@ final class BroadcastScenarios {
         Wait.until("a heartbeat", () -> c.requests.responses(Requests.HEARTBEAT).size() > heartbeats);
         c.createTopic(2);
         Wait.until("the new queue", () -> c.producer().send(c.message("early"), c.queue(1)) != null);
+        c.awaitMaxOffset(1, 1);
         Wait.until("the consumer's new route", () -> {
             MQClientInstance client = consumer.getDefaultMQPushConsumerImpl().getmQClientFactory();
             client.updateTopicRouteInfoFromNameServer(c.topic);

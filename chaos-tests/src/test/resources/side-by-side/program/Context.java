@@ -1,3 +1,4 @@
+import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Lock;
 import org.apache.rocketmq.client.ClientConfig;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
@@ -23,6 +26,7 @@ import org.apache.rocketmq.client.consumer.store.ReadOffsetType;
 import org.apache.rocketmq.client.consumer.store.RemoteBrokerOffsetStore;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
+import org.apache.rocketmq.client.impl.MQClientManager;
 import org.apache.rocketmq.client.impl.factory.MQClientInstance;
 import org.apache.rocketmq.client.impl.producer.TopicPublishInfo;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
@@ -217,6 +221,14 @@ final class Context implements AutoCloseable {
         return messages.get(messages.size() - 1);
     }
 
+    /** RocketMQ adds a message to its queue after it has acknowledged the send. */
+    void awaitMaxOffset(int queueId, long offset) throws Exception {
+        Wait.until(
+                "offset " + offset + " in queue " + queueId,
+                () -> producer().maxOffset(queue(queueId)),
+                max -> max >= offset);
+    }
+
     /** Returns all messages in queue 0. It appends a marker to find the end, so call it only once. */
     List<MessageExt> stored() throws Exception {
         send(MARKER);
@@ -377,6 +389,24 @@ final class Context implements AutoCloseable {
         configure(consumer, settings);
         shutdowns.push(consumer::shutdown);
         return consumer;
+    }
+
+    /**
+     * Shuts a running consumer down while no heartbeat is in flight. If RocketMQ handles a heartbeat after the
+     * connection has closed, the consumer becomes a member again and keeps its queues for two minutes.
+     */
+    void stop(ClientConfig consumer) throws Exception {
+        Field field = MQClientInstance.class.getDeclaredField("lockHeartbeat");
+        field.setAccessible(true);
+        Lock heartbeatLock = (Lock) field.get(MQClientManager.getInstance().getOrCreateMQClientInstance(consumer));
+        if (!heartbeatLock.tryLock(Wait.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+            throw new TimeoutException("waited for the end of a heartbeat");
+        }
+        try {
+            Settings.call(consumer, "shutdown");
+        } finally {
+            heartbeatLock.unlock();
+        }
     }
 
     private void configure(ClientConfig client, Object... settings) throws Exception {

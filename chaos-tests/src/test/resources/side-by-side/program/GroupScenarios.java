@@ -33,7 +33,7 @@ final class GroupScenarios {
         c.awaitCommitted(second, 1, 1);
         c.awaitCommitted(second, 3, 1);
         long notifications = c.requests.count(Requests.MEMBERS_CHANGED);
-        second.shutdown();
+        c.stop(second);
         Wait.until("the broker's notification", () -> c.requests.count(Requests.MEMBERS_CHANGED) > notifications);
         c.observe("first member after the second has left", one.sortedUntil(c.sendToQueues("n", 4)));
     }

@@ -28,9 +28,11 @@ final class OperatorScenarios {
         c.send("old");
         DefaultMQPushConsumer first = c.push(new Inbox().accepting());
         c.awaitCommitted(first, 0, 1);
-        first.shutdown();
+        c.stop(first);
         c.createTopic(3);
         String[] sent = c.sendToQueues("m", 3);
+        c.awaitMaxOffset(1, 1);
+        c.awaitMaxOffset(2, 1);
         Inbox inbox = new Inbox();
         c.push(inbox.accepting(), "consumeFromWhere", "CONSUME_FROM_LAST_OFFSET");
         c.observe("deliveries", inbox.sortedUntil(sent));
@@ -66,7 +68,7 @@ final class OperatorScenarios {
         c.send("old1", "old2");
         DefaultMQPushConsumer first = c.push(new Inbox().accepting());
         c.awaitCommitted(first, 0, 2);
-        first.shutdown();
+        c.stop(first);
         c.operator.deleteTopic(c.topic);
         c.createTopic(1);
         c.send("a", "b", "c");
@@ -90,6 +92,7 @@ final class OperatorScenarios {
         c.createTopic(1);
         // A route that was refreshed while the topic did not exist has the default number of queues.
         c.producer().send(List.of(c.message("a"), c.message("b"), c.message("c"), c.message("d")), c.queue(0));
+        c.awaitMaxOffset(0, 4);
         consumer.resume();
         c.observe("gets the first message of the new topic", inbox.until("d").contains("a"));
     }
@@ -104,7 +107,7 @@ final class OperatorScenarios {
 
     @Scenario
     static void resetWhileStopped(Context c) throws Exception {
-        consumeAll(c, new Inbox()).shutdown();
+        c.stop(consumeAll(c, new Inbox()));
         c.operator.resetOffsets(c.topic, c.group, 1);
         c.send("d");
         Inbox inbox = new Inbox();
@@ -114,7 +117,7 @@ final class OperatorScenarios {
 
     @Scenario
     static void skipWhileStopped(Context c) throws Exception {
-        consumeAll(c, new Inbox()).shutdown();
+        c.stop(consumeAll(c, new Inbox()));
         c.send("skipped");
         c.awaitStored("skipped");
         c.operator.resetOffsets(c.topic, c.group, -1);
@@ -224,7 +227,7 @@ final class OperatorScenarios {
 
     @Scenario
     static void consumerProgress(Context c) throws Exception {
-        consumeAll(c, new Inbox()).shutdown();
+        c.stop(consumeAll(c, new Inbox()));
         c.send("d");
         long storedMillis = c.read(c.topic, "d").get(2).getStoreTimestamp();
         Map<?, ?> queues = (Map<?, ?>) Settings.call(c.operator.call("getConsumeStats", c.group), "getOffsetTable");

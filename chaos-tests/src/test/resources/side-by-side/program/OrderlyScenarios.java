@@ -119,7 +119,7 @@ final class OrderlyScenarios {
         c.send("b");
         c.awaitCommitted(first, 0, 2);
         c.observe("first member", one.names());
-        first.shutdown();
+        c.stop(first);
         c.send("c");
         c.observe("second member after the first has left", two.until("c"));
     }

@@ -67,7 +67,7 @@ final class PullScenarios {
             consumer.getOffsetStore().persist(c.queue(0));
             return c.committed(0) == 2;
         });
-        consumer.shutdown();
+        c.stop(consumer);
         c.send("c");
         c.observe("after a restart", pollBodies(subscribed(c), "c"));
     }
@@ -83,7 +83,7 @@ final class PullScenarios {
         Wait.until("the commit", () -> c.committed(0) == 2);
         consumer.commitSync(Map.of(c.queue(0), 1L), true);
         Wait.until("the commit of an earlier offset", () -> c.committed(0) == 1);
-        consumer.shutdown();
+        c.stop(consumer);
         c.observe("after a restart", pollBodies(assigned(c, "autoCommit", false), "c"));
     }
 
@@ -204,7 +204,7 @@ final class PullScenarios {
         DefaultLitePullConsumer second =
                 subscribed(c, "allocateMessageQueueStrategy", new AllocateMessageQueueAveragelyByCircle());
         c.observe("queues", List.of(awaitAssignment(first, 2), awaitAssignment(second, 2)));
-        second.shutdown();
+        c.stop(second);
         c.observe("queues after the second has left", awaitAssignment(first, 4));
     }
 

@@ -64,7 +64,7 @@ final class PushScenarios {
         c.send("a", "b");
         DefaultMQPushConsumer first = c.push(new Inbox().accepting(), "persistConsumerOffsetInterval", 500);
         c.awaitCommitted(first, 0, 2);
-        first.shutdown();
+        c.stop(first);
         c.send("c");
         Inbox inbox = new Inbox();
         c.push(inbox.accepting(), "consumeFromWhere", "CONSUME_FROM_FIRST_OFFSET");
