@@ -20,7 +20,10 @@ public interface RemotingPullCoordinator {
         return offset;
     }
 
-    /** Returns the consumer's own offset, if any. It resumes at the higher of this and the committed offset. */
+    /**
+     * Records that a consumer has asked where to resume, and returns its own offset, if any. It resumes at the higher of
+     * this and the committed offset.
+     */
     default OptionalLong resumeOffset(CallContext caller, GroupQueueKey queue) {
         return OptionalLong.empty();
     }

@@ -52,7 +52,14 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     private record OffsetCommit(QueueSharingMembers queueSharingMembers, long offset, long atNanos) {}
 
-    private record OffsetReset(long offset, long atNanos) {}
+    /** @param resumedMemberIds the members that have queried the queue's offset since the reset */
+    private record OffsetReset(long offset, long atNanos, Set<String> resumedMemberIds) {
+
+        /** Replaces a committed offset that dates from before the reset, and would undo it. */
+        long offsetToStore(String memberId, long committed) {
+            return resumedMemberIds.contains(memberId) ? Math.max(offset, committed) : offset;
+        }
+    }
 
     private static final class Group {
         volatile GroupMembership membership = GroupMembership.EMPTY;
@@ -73,6 +80,10 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
         /** Removes this consumer group some time after its last member has left. Used only on the timer thread. */
         MonotonicScheduler.Handle expiryTimer = () -> {};
+
+        Optional<String> memberIdOf(CallContext caller) {
+            return membership.memberIdOf(caller.uniqueClientKey());
+        }
 
         Optional<QueueSharingMembers> queueSharingMembersOf(CallContext caller) {
             GroupMembership now = membership;
@@ -171,7 +182,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             group.commits.remove(queue);
             group.pulledOffsets.remove(queue);
             if (!group.membership.members().isEmpty()) {
-                group.resets.put(queue, new OffsetReset(offset, timers.nanoTime()));
+                group.resets.put(queue, new OffsetReset(offset, timers.nanoTime(), ConcurrentHashMap.newKeySet()));
             }
         });
     }
@@ -192,15 +203,15 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         if (group == null) {
             return offset;
         }
-        // A member that has yet to apply an operator's reset must not undo it with its old offset.
-        OffsetReset reset = group.resets.get(queue);
-        if (reset != null
-                && offset < reset.offset
-                && timers.nanoTime() - reset.atNanos < OFFSET_RESET_PROPAGATION_TIME.toNanos()
-                && group.queueSharingMembersOf(caller).isPresent()) {
-            return lowestCommittedOffset(group, caller, queue, reset.offset);
-        }
-        return lowestCommittedOffset(group, caller, queue, offset);
+        long toStore = recentReset(group, queue)
+                .flatMap(reset -> group.memberIdOf(caller).map(id -> reset.offsetToStore(id, offset)))
+                .orElse(offset);
+        return lowestCommittedOffset(group, caller, queue, toStore);
+    }
+
+    private Optional<OffsetReset> recentReset(Group group, GroupQueueKey queue) {
+        return Optional.ofNullable(group.resets.get(queue))
+                .filter(reset -> timers.nanoTime() - reset.atNanos < OFFSET_RESET_PROPAGATION_TIME.toNanos());
     }
 
     private long lowestCommittedOffset(Group group, CallContext caller, GroupQueueKey queue, long offset) {
@@ -236,6 +247,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         if (group == null) {
             return OptionalLong.empty();
         }
+        recentReset(group, queue).ifPresent(reset -> group.memberIdOf(caller).ifPresent(reset.resumedMemberIds::add));
         Optional<QueueSharingMembers> own = group.queueSharingMembersOf(caller);
         return unexpiredCommits(group.commits.getOrDefault(queue, List.of()))
                 .filter(commit ->

@@ -1,16 +1,16 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.server.remoting.GoClientQuirks;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingRequest;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tracks the offset commits of Go clients that are still being replicated, so that offset queries can wait for them.
- * After an offset reset, a Go client commits the new offset and immediately reads it back. If that query overtook the
- * commit, it would undo the reset. Queries of other clients do not wait, because the C++ client skips its backlog when
- * a query takes too long. Thread-safe.
+ * Tracks the offset commits that are still being replicated, so that offset queries can wait for them. After an offset
+ * reset, a client commits the new offset and reads it back without waiting for a response. If that query overtook the
+ * commit, it could undo the reset. Queries of the C++ client do not wait, because it skips its backlog when a query
+ * takes too long. Thread-safe.
  */
 final class PendingOffsetCommits {
 
@@ -27,9 +27,9 @@ final class PendingOffsetCommits {
 
     private final Map<Key, RemotingRequest> latestCommits = new ConcurrentHashMap<>();
 
-    /** Tracks a Go client's offset commit until it has succeeded or failed. Commits of other clients are ignored. */
+    /** Tracks an offset commit until it has succeeded or failed. Commits of the C++ client are ignored. */
     void add(RemotingRequest commit) {
-        if (GoClientQuirks.isFromGoClient(commit.frame)) {
+        if (!ClientLanguageCodes.isCpp(commit.frame.language())) {
             Key key = Key.of(commit);
             latestCommits.put(key, commit);
             commit.whenResponseWritten(() -> latestCommits.remove(key, commit));

@@ -300,11 +300,34 @@ final class MemberSubscriptionsTest {
         groups.onOffsetReset(QUEUE, 500);
         timers.advance(RemotingGroupRegistry.OFFSET_RESET_PROPAGATION_TIME.minus(ONE_MILLI));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
+        assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
         assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
         assertThat(groups.commit(context("tool"), QUEUE, 100)).isEqualTo(100);
 
         timers.advance(ONE_MILLI);
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
+    }
+
+    @Test
+    void commitDoesNotUndoABackwardResetBeforeItsMemberHasQueriedTheOffset() {
+        watchMembers(watchRequest("a", "t:x").addKnown("a"));
+        watchMembers(watchRequest("b", "t:x"));
+        groups.onOffsetReset(QUEUE, 0);
+        assertThat(groups.commit(context("a"), QUEUE, 200)).isZero();
+
+        assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
+        assertThat(groups.commit(context("b"), QUEUE, 200)).isZero();
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
+
+        groups.onOffsetReset(QUEUE, 0);
+        assertThat(groups.commit(context("a"), QUEUE, 100))
+                .as("after another reset")
+                .isZero();
+        timers.advance(RemotingGroupRegistry.OFFSET_RESET_PROPAGATION_TIME);
+        assertThat(groups.commit(context("a"), QUEUE, 100))
+                .as("if the member ignores the reset")
+                .isEqualTo(100);
     }
 
     @Test

@@ -170,11 +170,11 @@ class GoAndCppClientsTest {
                 .matches(deadline -> deadline.timeRemaining(TimeUnit.MILLISECONDS) <= 4000);
     }
 
-    /** After an offset reset, the Go client commits the new offset and reads it back without waiting for a response. */
-    @Test
-    void offsetQueryWaitsForThePrecedingCommit() throws IOException {
-        send(COMMIT_OFFSET, Map.of("consumerGroup", "g", "topic", "t", "queueId", "1", "commitOffset", "0"), "");
-        send(GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
+    /** After an offset reset, these clients commit the new offset and read it back without waiting for a response. */
+    @ParameterizedTest
+    @ValueSource(strings = {"GO", "JAVA"})
+    void offsetQueryWaitsForThePrecedingCommit(String language) throws IOException {
+        commitAndQueryOffset(language);
         RemotingFrame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
         assertThat(beforeCommit.fields()).doesNotContainKey("offset");
 
@@ -182,6 +182,22 @@ class GoAndCppClientsTest {
 
         assertThat(List.of(client.readFrame().fields(), client.readFrame().fields()))
                 .contains(Map.of("offset", "0"));
+    }
+
+    @Test
+    void offsetQueryOfTheCppClientDoesNotWaitForACommit() throws IOException {
+        commitAndQueryOffset("CPP");
+
+        assertThat(client.readFrame().fields()).containsKey("offset");
+    }
+
+    private void commitAndQueryOffset(String language) throws IOException {
+        send(
+                language,
+                COMMIT_OFFSET,
+                Map.of("consumerGroup", "g", "topic", "t", "queueId", "1", "commitOffset", "0"),
+                "");
+        send(language, GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
     }
 
     private void heartbeat() throws IOException {
