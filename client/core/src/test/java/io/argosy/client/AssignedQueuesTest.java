@@ -37,6 +37,7 @@ final class AssignedQueuesTest extends SimulationFixture {
     private final Map<Integer, Long> committedOffsets = new HashMap<>();
     private Set<Integer> assignedQueueIds = Set.of();
     private Status status = OK;
+    private int serverDelayMillis;
     private Runnable onRevoked = () -> {};
     private ShareQueuesRequest lastRequest = ShareQueuesRequest.getDefaultInstance();
 
@@ -81,7 +82,8 @@ final class AssignedQueuesTest extends SimulationFixture {
                 events.add("holds " + new TreeSet<>(request.getHeldList()));
             }
             lastRequest = request;
-            respondWhenAssignmentChanges(request, request.getWaitMillis(), responses);
+            server.runAfter(
+                    serverDelayMillis, () -> respondWhenAssignmentChanges(request, request.getWaitMillis(), responses));
         });
         server.registerUnaryMethod(
                 MessagingServiceGrpc.getGetOffsetMethod(),
@@ -188,6 +190,22 @@ final class AssignedQueuesTest extends SimulationFixture {
         pollFor(consumer, Duration.ofSeconds(8));
         assertThat(queueIds(consumer.assigned())).containsExactly(0, 1);
         assertThat(committedOffsets).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {900, 1_100, 2_200})
+    void consumerKeepsItsQueuesWhileTheLeaderIsSlow(int delayMillis) {
+        assignedQueueIds = Set.of(0);
+        PullConsumer consumer = subscribedConsumer();
+        pollFor(consumer, Duration.ofSeconds(1));
+
+        serverDelayMillis = delayMillis;
+        pollFor(consumer, Duration.ofSeconds(30));
+        assertThat(events).containsExactly("holds [0]", "assigned [0]");
+
+        serverDelayMillis = 0;
+        pollFor(consumer, Duration.ofSeconds(6));
+        assertThat(lastRequest.getWaitMillis()).as("long polls resume").isPositive();
     }
 
     @Test

@@ -26,7 +26,7 @@ final class QueueRebalancer {
     /** Maximum time that a request waits for a change of the assignment. */
     static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
-    /** How long a member stays without a new request, counted from the timeout of its last long poll. */
+    /** How long a member stays without a new request, counted from {@link #WAIT_MAX} after its last one. */
     static final Duration SESSION_TIMEOUT = Duration.ofSeconds(8);
 
     /**
@@ -114,7 +114,7 @@ final class QueueRebalancer {
         member.pendingPoll = Optional.of(response);
         member.pollTimer = timers.schedule(request.maxWait.toNanos(), () -> respond(member, member.reportedQueues));
         member.sessionTimer = timers.schedule(
-                request.maxWait.plus(SESSION_TIMEOUT).toNanos(), () -> leave(request.member, request.sequence));
+                WAIT_MAX.plus(SESSION_TIMEOUT).toNanos(), () -> leave(request.member, request.sequence));
 
         BitSet possiblyReading = (BitSet) request.ownedQueues.clone();
         members.values().stream()

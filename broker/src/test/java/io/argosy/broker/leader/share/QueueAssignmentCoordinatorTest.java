@@ -126,6 +126,21 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
+    void requestWithoutAWaitDoesNotShortenTheSession() {
+        poll(ShareQueuesRequest.newBuilder()
+                .setGroup("billing")
+                .setTopic("orders")
+                .setMember("a"));
+
+        timers.advance(Duration.ofMillis(9_900));
+        LeaderFixture.Response other = poll("b");
+        assertThat(other.completed).isFalse();
+
+        timers.advance(Duration.ofMillis(200));
+        assertThat(assignedQueues(other)).containsExactly(0, 1, 2, 3);
+    }
+
+    @Test
     void addedQueuesAreAssignedImmediately() {
         poll("a");
         LeaderFixture.Response response = poll("a", 0, 1, 2, 3);

@@ -235,11 +235,15 @@ public final class QueueAssignmentPoller {
         }
         int mine = ++requestGeneration;
         long sentNanos = link.nanoTime();
+        // After a failed request, the rest of the lease may be too short for a long poll to a slow or new leader.
+        boolean leaseEndsSoon = leaseEndNanos - sentNanos
+                < RESPONSE_TIMEOUT.plus(LONG_POLL_TIMEOUT).toNanos();
         call = ServerStreamingCall.start(
                         link,
                         brokerGroup,
                         CallsGrpc.getShareQueuesMethod(),
-                        buildRequest(LONG_POLL_TIMEOUT).build(),
+                        buildRequest(leaseEndsSoon ? Duration.ZERO : LONG_POLL_TIMEOUT)
+                                .build(),
                         signer,
                         description,
                         RESPONSE_TIMEOUT,
