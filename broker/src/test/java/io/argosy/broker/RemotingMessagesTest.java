@@ -40,6 +40,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -447,7 +448,7 @@ class RemotingMessagesTest {
     /** With a limit of 1 retry. */
     private static ReceivedFrame sendBack(String group, Stored message, Map<String, String> fields) throws IOException {
         // The message was pulled from the leader, so the follower may not know its topic yet.
-        awaitViewMessage("%032X".formatted(message.commitLogOffset()));
+        awaitViewMessage(String.format(Locale.ROOT, "%032X", message.commitLogOffset()));
         Map<String, String> usual = Map.of(
                 "group",
                 group,
