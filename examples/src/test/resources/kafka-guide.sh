@@ -6,7 +6,11 @@ unset ARGOSY_PROFILE ARGOSY_ENDPOINTS ARGOSY_SECRET_FILE
 jvm_options=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 export ARGOSY_JAVA_OPTS=${jvm_options[*]} ARGOSY_RAFT_ELECTION_MIN=2s ARGOSY_RAFT_ELECTION_MAX=4s
 
-cluster.sh() { command cluster.sh "$@" --base-port "$base_port"; }
+# Without a selected profile, the CLI would prefer a developer's cluster on the default port.
+cluster.sh() {
+  command cluster.sh "$@" --base-port "$base_port" || return
+  [ "$1" != start ] || argosy profile use local >/dev/null
+}
 java() { command java "${jvm_options[@]}" -Xmx256m "$@"; }
 kcat() { LD_LIBRARY_PATH=$(echo "$tools"/kcat/usr/lib/*-linux-*) command kcat "$@"; }
 
