@@ -23,12 +23,15 @@ public final class ConsumerCrashTracker {
 
     private static final class ConsumerState {
         int leaseCount;
+        /**
+         * How many messages the consumer may be processing: at least {@link #leaseCount}. It does not fall when the
+         * broker ends a lease, as on expiry or retention, because the consumer does not notice that.
+         */
+        int heldCount;
         /** Whether the consumer has polled this leader and has lost no connection since its latest request. */
         boolean polling;
         /** When the consumer last lost a connection. Responses sent shortly before may not have arrived. */
         Optional<Long> disconnectedNanos = Optional.empty();
-        /** Reset to 0 when the consumer polls again. */
-        int unackedAtDisconnect;
         /** A consumer gets only one suspected message at a time, so that a crash identifies the cause. */
         Optional<UnackedRange> suspectedPoisonMessage = Optional.empty();
 
@@ -68,18 +71,26 @@ public final class ConsumerCrashTracker {
     /** @param messages negative if leases have ended */
     void addLeases(String clientId, int messages) {
         if (!clientId.isEmpty()) {
-            consumer(clientId).leaseCount += messages;
+            ConsumerState consumer = consumer(clientId);
+            consumer.leaseCount += messages;
+            consumer.heldCount = Math.max(consumer.heldCount, consumer.leaseCount);
         }
+    }
+
+    /** Records that the consumer is known not to hold messages whose leases have just ended. */
+    void onNotHeld(String clientId, int messages) {
+        ConsumerState consumer = consumer(clientId);
+        consumer.heldCount = Math.max(consumer.heldCount - messages, consumer.leaseCount);
     }
 
     public void onPolled(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!consumer.polling) {
-            consumer.suspectedPoisonMessage =
-                    Optional.empty(); // The consumer is back, so stop watching it for a crash.
+            // The consumer is back, possibly after a restart, so stop watching it for a crash.
+            consumer.suspectedPoisonMessage = Optional.empty();
+            consumer.heldCount = consumer.leaseCount;
         }
         consumer.polling = true;
-        consumer.unackedAtDisconnect = 0;
     }
 
     /** Records that the consumer has lost a connection or has terminated. */
@@ -89,7 +100,6 @@ public final class ConsumerCrashTracker {
             consumer.suspectedPoisonMessage = Optional.empty();
         }
         consumer.polling = false;
-        consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount);
         consumer.disconnectedNanos = Optional.of(loop.nanoTime());
     }
 
@@ -132,10 +142,11 @@ public final class ConsumerCrashTracker {
         consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
-    /** Records an ack or nack, which proves that the message did not crash the consumer. */
-    void onAckOrNack(String clientId, UnackedRange message) {
+    /** Records that some messages of the range did not crash the consumer. Call it after {@link #addLeases}. */
+    void onAckOrNack(String clientId, UnackedRange range, int messages) {
         ConsumerState consumer = consumer(clientId);
-        if (consumer.suspectedPoisonMessage.filter(message::equals).isPresent()) {
+        onNotHeld(clientId, messages);
+        if (consumer.suspectedPoisonMessage.filter(range::equals).isPresent()) {
             consumer.suspectedPoisonMessage = Optional.empty();
         }
     }
@@ -162,9 +173,7 @@ public final class ConsumerCrashTracker {
         if (closedGracefully.test(clientId)) {
             return DeliveryFailureKind.CONSUMER_CLOSED;
         }
-        // The leases may have been loaded after the disconnect. They end one by one, and the last must not seem alone.
-        consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount);
-        boolean alone = consumer.unackedAtDisconnect <= 1;
+        boolean alone = consumer.heldCount <= 1;
         boolean tried = isTestingSuspectedPoisonMessage(clientId)
                 && consumer.suspectedPoisonMessage.filter(message::equals).isPresent();
         return alone || tried ? DeliveryFailureKind.CONSUMER_DIED : DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL;

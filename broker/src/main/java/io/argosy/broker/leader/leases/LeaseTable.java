@@ -354,6 +354,7 @@ public final class LeaseTable {
                 lease(known, delivered.asUndelivered());
                 requeue(known);
             }
+            consumerCrashTracker.onNotHeld(delivered.clientId(), 1);
         }
         listener.onQueueMayHaveMessages(queue);
     }
@@ -557,14 +558,14 @@ public final class LeaseTable {
         Optional<UnackedRange> next = queue.firstDelivery(first, end);
         while (next.isPresent()) {
             UnackedRange range = index.split(next.get(), first, Long.MAX_VALUE);
+            int acked = (int) (Math.min(end, range.endOffset()) - range.offset);
             if (range.endOffset() > end) {
-                int acked = (int) (end - range.offset);
                 addToConsumer(range, -acked);
                 index.removeFirst(range, acked);
             } else {
-                consumerCrashTracker.onAckOrNack(range.lease.clientId(), range);
                 remove(range);
             }
+            consumerCrashTracker.onAckOrNack(range.lease.clientId(), range, acked);
             next = queue.firstDelivery(range.endOffset(), end);
         }
         ackOrSkip(queue, new ProgressChange.Acked(first, count));
@@ -603,7 +604,7 @@ public final class LeaseTable {
                 new Lease(attempt, untilMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
         delivery.maybeUndelivered = false;
-        consumerCrashTracker.onAckOrNack(clientId, delivery);
+        consumerCrashTracker.onAckOrNack(clientId, delivery, 1);
         return new ReceiptHandle(
                 consumerGroupHash,
                 topicId,

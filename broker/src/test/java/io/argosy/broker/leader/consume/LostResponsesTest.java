@@ -2,6 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -356,11 +357,39 @@ class LostResponsesTest {
         assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
+    @Test
+    void crashCountsNoAttemptIfTheBrokerHasEndedTheOtherLease() {
+        f.publish(0, 1);
+        f.call("c1", receiveRequest("other"));
+        f.call("c1", pushRequest("g"));
+        f.advanceTime(60_000);
+        assertThat(f.call("c3", receiveRequest("other")).ids()).hasSize(1);
+
+        crashClient("c1");
+
+        assertThat(f.call("c2", pushRequest("g")).deliveryAttempt(0)).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void crashCountsAnAttemptIfTheOtherMessageWasAcknowledged(int acknowledged) {
+        f.publish(0, 2);
+        f.ack("g", f.call("c1", pushRequest("g")).handle(acknowledged));
+
+        crashClient("c1");
+
+        assertThat(f.call("c2", pushRequest("g")).deliveryAttempt(0)).isEqualTo(2);
+    }
+
     private Sink receiveThenCrashClient(String client) {
         Sink had = f.call(client, pushRequest("g"));
+        crashClient(client);
+        return had;
+    }
+
+    private void crashClient(String client) {
         f.disconnectClient(client);
         f.expireClient(client);
         f.advanceTime(2_000);
-        return had;
     }
 }

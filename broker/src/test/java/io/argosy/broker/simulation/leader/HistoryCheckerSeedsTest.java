@@ -43,7 +43,8 @@ class HistoryCheckerSeedsTest {
         820_007_484,
         840_004_812,
         860_007_435,
-        860_016_362
+        860_016_362,
+        870_008_891
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
