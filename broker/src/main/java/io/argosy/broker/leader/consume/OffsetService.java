@@ -150,7 +150,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         if (offset.isPresent()) {
             long resumeOffset = consumeService
                     .remotingPullCoordinator()
-                    .resumeOffset(context, queue)
+                    .onOffsetQuery(context, queue)
                     .orElse(0);
             completion.complete(Math.max(offset.getAsLong(), resumeOffset));
         } else {

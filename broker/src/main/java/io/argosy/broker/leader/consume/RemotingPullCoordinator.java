@@ -24,7 +24,7 @@ public interface RemotingPullCoordinator {
      * Records that a consumer has asked where to resume, and returns its own offset, if any. It resumes at the higher of
      * this and the committed offset.
      */
-    default OptionalLong resumeOffset(CallContext caller, GroupQueueKey queue) {
+    default OptionalLong onOffsetQuery(CallContext caller, GroupQueueKey queue) {
         return OptionalLong.empty();
     }
 

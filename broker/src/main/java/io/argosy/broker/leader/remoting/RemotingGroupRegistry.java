@@ -242,7 +242,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     @Override
-    public OptionalLong resumeOffset(CallContext caller, GroupQueueKey queue) {
+    public OptionalLong onOffsetQuery(CallContext caller, GroupQueueKey queue) {
         Group group = groups.get(queue.group());
         if (group == null) {
             return OptionalLong.empty();

@@ -265,9 +265,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                     ? Set.copyOf(groups.names.get())::contains
                     : any -> true;
             mayHavePreviousQueueOwners = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
-            long delayNanos = QueueRebalancer.WAIT_MAX
-                    .plus(QueueRebalancer.SESSION_TIMEOUT)
-                    .toNanos();
+            long delayNanos = QueueRebalancer.SESSION_TIMEOUT.toNanos();
             MonotonicScheduler.Handle unused = timers.schedule(delayNanos, () -> endGracePeriod(view.term()));
         }
     }

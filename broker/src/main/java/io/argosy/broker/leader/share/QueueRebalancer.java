@@ -26,8 +26,8 @@ final class QueueRebalancer {
     /** Maximum time that a request waits for a change of the assignment. */
     static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
-    /** How long a member stays without a new request, counted from {@link #WAIT_MAX} after its last one. */
-    static final Duration SESSION_TIMEOUT = Duration.ofSeconds(8);
+    /** How long a member stays without a new request. This includes the wait of its last one. */
+    static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
     /**
      * A member's request for its assignment.
@@ -113,8 +113,7 @@ final class QueueRebalancer {
         member.reportedQueues = request.ownedQueues;
         member.pendingPoll = Optional.of(response);
         member.pollTimer = timers.schedule(request.maxWait.toNanos(), () -> respond(member, member.reportedQueues));
-        member.sessionTimer = timers.schedule(
-                WAIT_MAX.plus(SESSION_TIMEOUT).toNanos(), () -> leave(request.member, request.sequence));
+        member.sessionTimer = timers.schedule(SESSION_TIMEOUT.toNanos(), () -> leave(request.member, request.sequence));
 
         BitSet possiblyReading = (BitSet) request.ownedQueues.clone();
         members.values().stream()

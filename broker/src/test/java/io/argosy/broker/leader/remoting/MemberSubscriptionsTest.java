@@ -284,11 +284,11 @@ final class MemberSubscriptionsTest {
 
         assertThat(groups.commit(context("b"), QUEUE, 10)).isEqualTo(10);
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
-        assertThat(groups.resumeOffset(context("a"), QUEUE)).hasValue(100);
+        assertThat(groups.onOffsetQuery(context("a"), QUEUE)).hasValue(100);
         assertThat(groups.commit(context("b"), QUEUE, 200)).isEqualTo(100);
 
         groups.onOffsetReset(QUEUE, 0);
-        assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
+        assertThat(groups.onOffsetQuery(context("a"), QUEUE)).isEmpty();
     }
 
     @Test
@@ -300,7 +300,7 @@ final class MemberSubscriptionsTest {
         groups.onOffsetReset(QUEUE, 500);
         timers.advance(RemotingGroupRegistry.OFFSET_RESET_PROPAGATION_TIME.minus(ONE_MILLI));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
-        assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
+        assertThat(groups.onOffsetQuery(context("a"), QUEUE)).isEmpty();
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
         assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
         assertThat(groups.commit(context("tool"), QUEUE, 100)).isEqualTo(100);
@@ -316,7 +316,7 @@ final class MemberSubscriptionsTest {
         groups.onOffsetReset(QUEUE, 0);
         assertThat(groups.commit(context("a"), QUEUE, 200)).isZero();
 
-        assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
+        assertThat(groups.onOffsetQuery(context("a"), QUEUE)).isEmpty();
         assertThat(groups.commit(context("b"), QUEUE, 200)).isZero();
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
 
@@ -355,9 +355,9 @@ final class MemberSubscriptionsTest {
         assertThat(groups.names()).isEmpty();
         watchMembers(watchRequest("restarted", "t:y"));
 
-        assertThat(groups.resumeOffset(context("restarted"), QUEUE)).hasValue(100);
+        assertThat(groups.onOffsetQuery(context("restarted"), QUEUE)).hasValue(100);
         groups.discardCommits("g", topicId -> topicId == QUEUE.topicId());
-        assertThat(groups.resumeOffset(context("restarted"), QUEUE)).isEmpty();
+        assertThat(groups.onOffsetQuery(context("restarted"), QUEUE)).isEmpty();
     }
 
     @ParameterizedTest

@@ -228,7 +228,7 @@ final class QueueAssignmentCoordinatorTest {
         timers.advance(ONE_MILLI);
 
         assertThat(poll("a").completed).isFalse();
-        timers.advance(QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT));
+        timers.advance(QueueRebalancer.SESSION_TIMEOUT);
         assertThat(assignedQueues(poll("a"))).containsExactly(0, 1, 2, 3);
     }
 

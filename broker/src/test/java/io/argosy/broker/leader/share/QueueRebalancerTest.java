@@ -136,8 +136,7 @@ final class QueueRebalancerTest {
         QueueRebalancer next = new QueueRebalancer(timers, queueCount, false, () -> {});
         rebalancer = next;
         before.close();
-        timers.schedule(
-                QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT).toNanos(), next::endGracePeriod);
+        timers.schedule(QueueRebalancer.SESSION_TIMEOUT.toNanos(), next::endGracePeriod);
     }
 
     @Test
