@@ -592,8 +592,8 @@ wait_for_route() {
 wait_for_feature_level() {
   local n end=$((SECONDS + 10))
   for n in $(replicas); do
-    while [ $SECONDS -lt $end ] &&
-      grep -Eq '^argosy_feature_level(\{[^}]*\})? 1(\.0)?$' <<<"$(http_get "$(ops_port_of "broker-$n")" /metrics)"; do
+    while grep -Eq '^argosy_feature_level(\{[^}]*\})? 1(\.0)?$' <<<"$(http_get "$(ops_port_of "broker-$n")" /metrics)"; do
+      [ $SECONDS -lt $end ] || { echo "warning: broker-$n is still at feature level 1, and rejects newer features" >&2; return; }
       sleep 0.2
     done
   done

@@ -6,6 +6,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Validates options, topic names and consumer group names. */
@@ -58,7 +59,7 @@ final class ArgumentChecks {
     }
 
     static Duration requireNonNegative(Duration value, String name) {
-        if (value.isNegative()) {
+        if (Objects.requireNonNull(value, name).isNegative()) {
             throw new IllegalArgumentException(name + " must not be negative: " + value);
         }
         return value;

@@ -72,7 +72,7 @@ final class ListenerMethod implements MessageListener {
                     declared);
         }
         ReflectionUtils.makeAccessible(method);
-        this.argumentResolver = argumentResolverFor(parameters.get(0), converter);
+        this.argumentResolver = argumentResolverFor(parameters.get(0), batch, converter);
     }
 
     private static MethodParameter elementOf(MethodParameter parameter) {
@@ -107,7 +107,7 @@ final class ListenerMethod implements MessageListener {
     }
 
     private static Function<ReceivedMessage, Object> argumentResolverFor(
-            MethodParameter parameter, Function<Class<?>, MessageConverter> converter) {
+            MethodParameter parameter, boolean batch, Function<Class<?>, MessageConverter> converter) {
         Class<?> type = typeOf(parameter);
         if (type == MessageHeaders.class
                 || parameter.hasParameterAnnotation(Header.class)
@@ -129,18 +129,18 @@ final class ListenerMethod implements MessageListener {
         try {
             found = converter.apply(type);
         } catch (IllegalArgumentException e) {
-            throw type == List.class
+            throw !batch && type == List.class
                     ? new IllegalArgumentException(
                             "a batch listener needs batchSize. As the payload of one message, " + e.getMessage(), e)
                     : e;
         }
-        boolean takesList = type.isArray() || Collection.class.isAssignableFrom(type);
+        boolean mayExpectBatch = !batch && (type.isArray() || Collection.class.isAssignableFrom(type));
         return message -> {
             byte[] body = message.body();
             try {
                 return convert(new GenericMessage<>(body), type, parameter, found);
             } catch (MessageConversionException e) {
-                if (takesList && new String(body, UTF_8).stripLeading().startsWith("{")) {
+                if (mayExpectBatch && new String(body, UTF_8).stripLeading().startsWith("{")) {
                     throw new MessageConversionException(
                             "the listener takes a " + type.getSimpleName() + ", but the body is one JSON object."
                                     + " A listener gets one message per call: take the element type instead, or set batchSize",

@@ -58,7 +58,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
     @Test
     void messagesThatAlwaysFailAreShownWithTheReason() throws IOException {
         run("group create strict --attempts 1 --delays 1s,10s --from earliest")
-                .assertOutContains("1 attempts, delays 1s,10s, new topics from earliest");
+                .assertOutContains("1 attempt, delays 1s,10s, new topics from earliest");
         run("group create strict").assertErrContains("consumer group strict already exists");
         run("group alter strict").assertErrContains("nothing to change");
         run("group alter nosuch --attempts 3").assertErrContains("there is no consumer group nosuch");
@@ -80,7 +80,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
         run("dlq show strict", id).assertOutContains(id, "refused by its consumer", "a \\u001b[31mjob");
         run("dlq show strict other").assertExitCode(CliExitCodes.REJECTED);
         runOk("dlq show nobody");
-        run("group describe strict").assertOutContains("1 attempts", "lag 0");
+        run("group describe strict").assertOutContains("1 attempt", "lag 0");
 
         assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
         runOk("dlq redrive strict");
@@ -204,11 +204,11 @@ final class SettingsCommandsTest extends ClusterPerClass {
     @Test
     void backoffWhenAllMessagesFailIsTheDefaultUnlessMaxAttemptsAreSet() throws IOException {
         run("group create patient").assertOutContains("waits if everything fails");
-        run("group alter patient --attempts 3").assertOutContains("keeps retrying if everything fails");
+        run("group alter patient --attempts 3").assertOutContains("keeps dead-lettering if everything fails");
         run("group alter patient --if-all-fail wait").assertOutContains("waits if");
         assertThat(run("group describe patient -o json").text("ifAllFail")).isEqualTo("wait");
-        run("group alter patient --if-all-fail default").assertOutContains("keeps retrying if");
-        run("group alter patient --attempts 0 --if-all-fail go-on").assertOutContains("keeps retrying if");
+        run("group alter patient --if-all-fail default").assertOutContains("keeps dead-lettering if");
+        run("group alter patient --attempts 0 --if-all-fail go-on").assertOutContains("keeps dead-lettering if");
         run("group alter patient --if-all-fail stop").assertErrContains("wait, continue or default");
     }
 

@@ -148,10 +148,12 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                                 ? ""
                                 : ": " + ControlCharEscaper.escape(now.getPauseReason())))
                 .orElse("");
-        return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
+        return settings.getAttempts() + (settings.getAttempts() == 1 ? " attempt" : " attempts") + ", delays " + delays
+                + ", new topics from "
                 + (settings.getStartsAtEnd() ? "latest" : "earliest") + filterRetentionText(settings)
                 + System.lineSeparator()
-                + (GroupSettingsFormat.isBackoffEnabled(settings) ? "waits" : "keeps retrying") + " if everything fails"
+                + (GroupSettingsFormat.isBackoffEnabled(settings) ? "waits" : "keeps dead-lettering")
+                + " if everything fails"
                 + ackTimeoutLine(settings)
                 + (settings.hasPriorityFactor()
                                 && settings.getPriorityFactor() != SettingDefaults.PRIORITY_FACTOR_STRICT
