@@ -179,8 +179,9 @@ public final class NoEffectCommandExplainer {
             return explainConsumersStillReconnecting(group);
         }
         String kind = usesKafkaConsumers(group) ? "Kafka" : "pull or RocketMQ remoting";
-        return Optional.of("consumer group " + group + " has " + kind + " consumers, which would still"
-                + " receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
+        return Optional.of("consumer group " + group + " has " + kind + " consumers"
+                + (connected.isEmpty() ? " or has not read this queue since an offset reset" : "")
+                + ", so it could still receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
                 + group + ' ' + topic.name() + " --queue " + queueId + " --to-offset " + (offset + 1) + "'");
     }
 
