@@ -24,7 +24,7 @@ public final class ConsumerCrashTracker {
     private static final class ConsumerState {
         int leaseCount;
         /**
-         * How many messages the consumer may be processing: at least {@link #leaseCount}. It does not fall when the
+         * An estimate of the messages being processed: at least {@link #leaseCount}. It does not fall when the
          * broker ends a lease, as on expiry or retention, because the consumer does not notice that.
          */
         int heldCount;
@@ -142,7 +142,11 @@ public final class ConsumerCrashTracker {
         consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
-    /** Records that some messages of the range did not crash the consumer. Call it after {@link #addLeases}. */
+    /**
+     * Records an ack or nack, which proves that the range is no poison message. Call it after {@link #addLeases}.
+     *
+     * @param messages how many of its messages this consumer has finished
+     */
     void onAckOrNack(String clientId, UnackedRange range, int messages) {
         ConsumerState consumer = consumer(clientId);
         onNotHeld(clientId, messages);

@@ -527,7 +527,7 @@ public final class LeaseTable {
     // ---- operations on valid handles ----
 
     public void ack(ReceiptHandle handle) {
-        ack(queue(handle.queueId()), handle.offset(), 1);
+        ack(handle, 1);
     }
 
     /**
@@ -547,12 +547,14 @@ public final class LeaseTable {
                 first.offset() + count,
                 lease -> lease.receiptNonce() == first.nonce() && lease.visibleAtMillis() > nowMillis);
         if (valid == count) {
-            ack(queue, first.offset(), count);
+            ack(first, count);
         }
         return valid == count;
     }
 
-    private void ack(QueueDeliveryState queue, long first, int count) {
+    private void ack(ReceiptHandle handle, int count) {
+        QueueDeliveryState queue = queue(handle.queueId());
+        long first = handle.offset();
         backoff.onSuccess();
         long end = first + count;
         Optional<UnackedRange> next = queue.firstDelivery(first, end);
@@ -565,7 +567,8 @@ public final class LeaseTable {
             } else {
                 remove(range);
             }
-            consumerCrashTracker.onAckOrNack(range.lease.clientId(), range, acked);
+            boolean fromHolder = range.lease.receiptNonce() == handle.nonce();
+            consumerCrashTracker.onAckOrNack(range.lease.clientId(), range, fromHolder ? acked : 0);
             next = queue.firstDelivery(range.endOffset(), end);
         }
         ackOrSkip(queue, new ProgressChange.Acked(first, count));
@@ -604,7 +607,7 @@ public final class LeaseTable {
                 new Lease(attempt, untilMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
         delivery.maybeUndelivered = false;
-        consumerCrashTracker.onAckOrNack(clientId, delivery, 1);
+        consumerCrashTracker.onAckOrNack(clientId, delivery, rejected ? 1 : 0);
         return new ReceiptHandle(
                 consumerGroupHash,
                 topicId,

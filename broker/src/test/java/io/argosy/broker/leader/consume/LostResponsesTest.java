@@ -381,6 +381,21 @@ class LostResponsesTest {
         assertThat(f.call("c2", pushRequest("g")).deliveryAttempt(0)).isEqualTo(2);
     }
 
+    @Test
+    void crashCountsNoAttemptIfAnEarlierConsumerAcknowledgedTheOtherMessage() {
+        f.publish(0, 1);
+        Sink late = receiveThenCrashClient("c0");
+        f.publish(0, 1);
+        assertThat(f.call("c1", pushRequest("g")).ids()).hasSize(2);
+        f.ack("g", late.handle(0));
+
+        crashClient("c1");
+
+        Sink next = f.call("c2", pushRequest("g"));
+        assertThat(next.ids()).hasSize(1);
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
+    }
+
     private Sink receiveThenCrashClient(String client) {
         Sink had = f.call(client, pushRequest("g"));
         crashClient(client);

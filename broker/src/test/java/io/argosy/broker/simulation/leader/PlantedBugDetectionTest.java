@@ -109,8 +109,8 @@ class PlantedBugDetectionTest {
                         Rule.COUNTED,
                         "the acknowledgement of a range includes the next message",
                         "leader/leases/LeaseTable.java",
-                        "ack(queue, first.offset(), count);",
-                        "ack(queue, first.offset(), count + 1);",
+                        "ack(first, count);",
+                        "ack(first, count + 1);",
                         448_026),
                 new Fault(
                         Rule.AT_LEAST_ONCE,
