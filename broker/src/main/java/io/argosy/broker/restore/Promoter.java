@@ -144,8 +144,11 @@ record Promoter(
                             ? dependencies.peers().queryState(true)
                             : paused));
             if (request.getTakeOver() && !checked.report().getFenced()) {
-                throw new PromotionRejectedException(
-                        "the backup changed during the promotion, and its writer is not fenced: run the command again");
+                throw new PromotionRejectedException("the backup changed during the promotion, and its current timeline"
+                        + " is not sealed: run the command again"
+                        + (file.record().getFenced()
+                                ? "; another timeline was sealed, so the primary may be fenced"
+                                : ""));
             }
             agreement.acceptPromotion(propose(request, checked, caller));
         } finally {

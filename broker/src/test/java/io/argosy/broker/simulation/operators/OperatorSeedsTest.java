@@ -92,6 +92,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void promotionReportsItsSealAfterALostObjectHasHiddenThatTimeline() {
+        assertThat(runWithoutViolation(156_824_382).describe())
+                .containsSubsequence("is sealed by", "loses", "another timeline was sealed");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }
