@@ -180,7 +180,7 @@ class UsersIT {
         assertThat(cluster.cliJson("dlq", "show", "strict", "--user", "root", "--user-secret-file", root.toString())
                         .get("items"))
                 .hasSize(1);
-        assertThat(cluster.runCli("group", "describe", "strict")).contains("attempts");
+        assertThat(cluster.runCli("group", "describe", "strict")).contains("1 attempt,");
     }
 
     @Test
