@@ -11,14 +11,14 @@ import java.util.regex.Pattern;
  * @param metrics the value of each series, by its name and labels
  * @param anonymousMemoryMib the anonymous resident memory, which excludes the page cache; 0 if the process has exited
  * @param heapMib the lowest heap use after a collection, in the latest interval that had a collection
- * @param peakHeapMib the highest heap use since the process started
+ * @param residentHeapMib the part of the anonymous memory that belongs to the heap
  * @param jvmPauseMillis the longest JVM pause in the interval, including the time to reach the safepoint
  */
 record ReplicaSample(
         Map<String, Double> metrics,
         double anonymousMemoryMib,
         double heapMib,
-        double peakHeapMib,
+        double residentHeapMib,
         double jvmPauseMillis) {
 
     private static final Pattern REJECTED_SENDS_METRIC =

@@ -116,8 +116,8 @@ record SoakRules(int warmUpSeconds, int rate, int logTrimCountMin) {
      * Compares a replica's memory between the thirds of the time after the warm-up.
      *
      * <p>Heap use after a young collection includes old garbage, so it can rise for hours without a leak. The later heap
-     * size therefore comes from a full collection. The same garbage makes more heap pages resident, so a rise of the peak
-     * heap use is subtracted from the later resident size. Native caches may fill during the first third.
+     * size therefore comes from a full collection. The same garbage makes more heap pages resident, so their
+     * increase is subtracted from the later resident size. Native caches may fill during the first third.
      *
      * @param replica the replica's index, from 0
      * @param liveHeapMib the heap use after a full collection at the end, with the clients still connected
@@ -127,8 +127,8 @@ record SoakRules(int warmUpSeconds, int rate, int logTrimCountMin) {
         int third = measured.size() / 3;
         List<SoakSample> middle = measured.subList(third, 2 * third);
         List<SoakSample> last = measured.subList(2 * third, measured.size());
-        double peakRise =
-                median(last, replica, ReplicaSample::peakHeapMib) - median(middle, replica, ReplicaSample::peakHeapMib);
+        double heapRise = median(last, replica, ReplicaSample::residentHeapMib)
+                - median(middle, replica, ReplicaSample::residentHeapMib);
         return List.of(
                 new MemoryGrowth(
                         "heap after GC of replica " + (replica + 1),
@@ -139,7 +139,7 @@ record SoakRules(int warmUpSeconds, int rate, int logTrimCountMin) {
                 new MemoryGrowth(
                         "anonymous memory of replica " + (replica + 1),
                         median(middle, replica, ReplicaSample::anonymousMemoryMib),
-                        median(last, replica, ReplicaSample::anonymousMemoryMib) - peakRise));
+                        median(last, replica, ReplicaSample::anonymousMemoryMib) - heapRise));
     }
 
     private static double median(List<SoakSample> samples, int replica, ToDoubleFunction<ReplicaSample> value) {
