@@ -203,7 +203,7 @@ final class Machines implements AutoCloseable {
         Process dev = start(machine, "dev", arguments);
         Path log = directory.resolve(machine + "-dev.log");
         await().atMost(BackupGuidesTest.TIMEOUT)
-                .until(() -> !dev.isAlive() || Files.readString(log).contains("Argosy is ready"));
+                .until(() -> !dev.isAlive() || Files.readString(log).contains("Ctrl-C stops it"));
         return new Outcome(dev.isAlive() ? 0 : 1, Files.readString(log), "");
     }
 
