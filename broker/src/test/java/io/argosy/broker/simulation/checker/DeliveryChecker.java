@@ -1026,10 +1026,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     @Override
     public boolean isSurelyUnread(ReserveChecker.MessageRecord message, long sinceMillis) {
         List<Group> reading = groupsOf(message.topic());
-        // An offset reset gives a consumer group progress in the topic, even if none of its consumers has read it.
-        boolean wasReset = groups.values().stream()
-                .anyMatch(group ->
-                        group.seekingTopics.contains(message.topic()) || group.seekedTopics.contains(message.topic()));
+        boolean wasReset = wasReset(message.topic());
         if (reading.isEmpty()) {
             // The topic may be a dead-letter queue, which a redrive reads.
             return !wasReset && groups.values().stream().noneMatch(group -> group.redriveRequested);
@@ -1043,6 +1040,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                                         group.firstResponseMillisByTopic.getOrDefault(message.topic(), Long.MAX_VALUE)
                                                 < sinceMillis)
                                 .anyMatch(group -> isUnreadByGroup(group, send)));
+    }
+
+    /** An offset reset gives a consumer group progress in the topic, even if none of its consumers has read it. */
+    private boolean wasReset(String topic) {
+        return groups.values().stream().anyMatch(group -> group.seekStartMillis.containsKey(topic));
     }
 
     private boolean isUnreadByGroup(Group group, SendRecord send) {
@@ -1063,6 +1065,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         List<Group> reading = groupsOf(message.topic());
         return !reading.isEmpty()
                 && !pulledTopics.contains(message.topic())
+                && !wasReset(message.topic())
                 && isLatestStoredCopy(sends.recordOf(message.id()), message)
                 && reading.stream()
                         .allMatch(group -> wasConsumedBefore(group, sends.recordOf(message.id()), sinceMillis));

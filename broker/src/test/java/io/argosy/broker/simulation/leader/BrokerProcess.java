@@ -154,19 +154,24 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::sendTransactionChecks);
         runAfter(0, this::compareClockWithPeers);
+        // Like GrpcPeerTransport, the peers sample the clock as soon as they connect. A late response is not
+        // simulated; see docs/operate/troubleshooting.md#a-clock-is-wrong for its effects.
+        simulation
+                .group()
+                .machines()
+                .forEach(peer -> peer.process().ifPresent(process -> process.sampleClock(machine)));
     }
 
-    /** As replicas ask each other for their time. */
     private void compareClockWithPeers() {
         clock.compareWithPeers();
-        for (Machine other : simulation.group().machines()) {
-            if (other != machine
-                    && simulation.reachableProcess(machine, other.id()).isPresent()
-                    && !other.isPaused()) {
-                clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
-            }
-        }
+        simulation.group().machines().forEach(this::sampleClock);
         runAfter(simulation.periodicTaskIntervalNanos(VirtualTime.SECOND), this::compareClockWithPeers);
+    }
+
+    private void sampleClock(Machine other) {
+        if (other != machine && simulation.reachableProcess(machine, other.id()).isPresent() && !other.isPaused()) {
+            clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
+        }
     }
 
     void terminate() {

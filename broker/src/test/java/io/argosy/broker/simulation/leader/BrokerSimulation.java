@@ -538,7 +538,8 @@ final class BrokerSimulation {
     void onPropose(Machine machine, ByteBuffer command) {
         Command.Kind kind = Command.kindOf(command);
         if (kind == Command.Kind.TRIM_LOG) {
-            offsetObserver.onTrimProposed(TrimLog.decode(command.duplicate()).upToIndex());
+            offsetObserver.onTrimProposed(
+                    machine, TrimLog.decode(command.duplicate()).upToIndex());
         }
         if (kind != Command.Kind.SAVE || messageSaveFaultRandom.isEmpty()) {
             return;

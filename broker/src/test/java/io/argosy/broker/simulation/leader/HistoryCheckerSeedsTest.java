@@ -44,7 +44,11 @@ class HistoryCheckerSeedsTest {
         840_004_812,
         860_007_435,
         860_016_362,
-        870_008_891
+        870_008_891,
+        880_005_132,
+        880_010_668,
+        880_011_116,
+        880_016_742
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */

@@ -139,9 +139,16 @@ final class OffsetObserver {
     }
 
     /** Judges a trim when it is proposed, because an outage can hide its effect for any length of time. */
-    void onTrimProposed(long upToIndex) {
+    void onTrimProposed(Machine proposer, long upToIndex) {
+        proposer.log().ifPresent(this::observeUsage);
         if (wasRecentlyFull()) {
             sizeTrimIndex = Math.max(sizeTrimIndex, upToIndex);
+        }
+    }
+
+    private void observeUsage(ReplicaLog log) {
+        if (log.usedFraction() >= TRIM_THRESHOLD) {
+            allowTrimOfRecentMessages();
         }
     }
 
@@ -152,9 +159,7 @@ final class OffsetObserver {
     /** Checks that only old messages were deleted since the last call, unless the log was nearly full. */
     void checkDeletions() {
         simulation.leader().ifPresent(process -> {
-            if (process.log().usedFraction() >= TRIM_THRESHOLD) {
-                allowTrimOfRecentMessages();
-            }
+            observeUsage(process.log());
             if (process.log().appliedIndex() == lastCheckedAppliedIndex) {
                 return;
             }

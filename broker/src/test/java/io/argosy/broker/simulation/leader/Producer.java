@@ -63,8 +63,12 @@ final class Producer extends ClientProcess {
         END_BOTH_WAYS
     }
 
-    /** Messages of one request. */
-    private record Task(List<SentMessage> messages, FollowUp followUp) {}
+    /**
+     * The messages of one request.
+     *
+     * @param acceptedIds the messages that an attempt stored while the broker rejected others
+     */
+    private record Task(List<SentMessage> messages, FollowUp followUp, Set<String> acceptedIds) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<String, Integer> queueCountsByTopic = new HashMap<>();
@@ -84,7 +88,7 @@ final class Producer extends ClientProcess {
     void register(BrokerProcess replica) {}
 
     void send(List<SentMessage> sent, FollowUp then) {
-        tasks.add(new Task(sent, then));
+        tasks.add(new Task(sent, then, new HashSet<>()));
         if (!busy) {
             sendNext();
         }
@@ -275,6 +279,13 @@ final class Producer extends ClientProcess {
                                             task.messages.get(0).topic(),
                                             response.getStatus().getMessage());
                         }
+                        response.getEntriesList().stream()
+                                .filter(entry -> code == Code.MULTIPLE_RESULTS
+                                        && entry.getStatus().getCode() == Code.OK)
+                                .forEach(entry -> {
+                                    task.acceptedIds.add(entry.getMessageId());
+                                    simulation.checker().onStored(entry.getMessageId(), entry.getOffset());
+                                });
                         retry(task, tries, unknown || code == Code.PROXY_TIMEOUT);
                     }
                 },
@@ -287,6 +298,9 @@ final class Producer extends ClientProcess {
             return;
         }
         for (SentMessage sent : task.messages) {
+            if (task.acceptedIds.contains(sent.id())) {
+                continue;
+            }
             if (unknown) {
                 simulation.checker().onSendOutcomeUnknown(sent.id());
             } else {
