@@ -142,14 +142,9 @@ public final class ConsumerCrashTracker {
         consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
-    /**
-     * Records an ack or nack, which proves that the range is no poison message. Call it after {@link #addLeases}.
-     *
-     * @param messages how many of its messages this consumer has finished
-     */
-    void onAckOrNack(String clientId, UnackedRange range, int messages) {
+    /** Records an ack or nack, which proves that the range is no poison message. */
+    void onAckOrNack(String clientId, UnackedRange range) {
         ConsumerState consumer = consumer(clientId);
-        onNotHeld(clientId, messages);
         if (consumer.suspectedPoisonMessage.filter(range::equals).isPresent()) {
             consumer.suspectedPoisonMessage = Optional.empty();
         }

@@ -567,8 +567,10 @@ public final class LeaseTable {
             } else {
                 remove(range);
             }
-            boolean fromHolder = range.lease.receiptNonce() == handle.nonce();
-            consumerCrashTracker.onAckOrNack(range.lease.clientId(), range, fromHolder ? acked : 0);
+            if (range.lease.receiptNonce() == handle.nonce()) {
+                consumerCrashTracker.onNotHeld(range.lease.clientId(), acked);
+            }
+            consumerCrashTracker.onAckOrNack(range.lease.clientId(), range);
             next = queue.firstDelivery(range.endOffset(), end);
         }
         ackOrSkip(queue, new ProgressChange.Acked(first, count));
@@ -607,7 +609,10 @@ public final class LeaseTable {
                 new Lease(attempt, untilMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.failureKind = DeliveryFailureKind.NACKED;
         delivery.maybeUndelivered = false;
-        consumerCrashTracker.onAckOrNack(clientId, delivery, rejected ? 1 : 0);
+        if (rejected) {
+            consumerCrashTracker.onNotHeld(clientId, 1);
+        }
+        consumerCrashTracker.onAckOrNack(clientId, delivery);
         return new ReceiptHandle(
                 consumerGroupHash,
                 topicId,

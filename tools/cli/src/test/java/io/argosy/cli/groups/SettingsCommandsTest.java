@@ -80,7 +80,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
         run("dlq show strict", id).assertOutContains(id, "refused by its consumer", "a \\u001b[31mjob");
         run("dlq show strict other").assertExitCode(CliExitCodes.REJECTED);
         runOk("dlq show nobody");
-        run("group describe strict").assertOutContains("1 attempt", "lag 0");
+        run("group describe strict").assertOutContains("1 attempt,", "lag 0");
 
         assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
         runOk("dlq redrive strict");

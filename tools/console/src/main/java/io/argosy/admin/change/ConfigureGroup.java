@@ -8,6 +8,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.GroupSettingsFormat;
 import io.argosy.client.ClusterDescription.Group;
@@ -148,7 +149,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                                 ? ""
                                 : ": " + ControlCharEscaper.escape(now.getPauseReason())))
                 .orElse("");
-        return settings.getAttempts() + (settings.getAttempts() == 1 ? " attempt" : " attempts") + ", delays " + delays
+        return TextFormatting.formatCount(settings.getAttempts(), "attempt") + ", delays " + delays
                 + ", new topics from "
                 + (settings.getStartsAtEnd() ? "latest" : "earliest") + filterRetentionText(settings)
                 + System.lineSeparator()
