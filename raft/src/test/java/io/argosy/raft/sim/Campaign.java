@@ -186,15 +186,7 @@ public final class Campaign {
 
     private int runAllSeeds() throws InterruptedException {
         saveProgress();
-        List<Thread> workers = new ArrayList<>();
-        for (int i = 0; i < options.jobs; i++) {
-            Thread worker = new Thread(this::runWorker, "simulate-" + i);
-            worker.start();
-            workers.add(worker);
-        }
-        for (Thread worker : workers) {
-            worker.join();
-        }
+        CampaignWorkers.run(options.jobs, this::runWorker);
         printProgress();
         saveProgress();
         if (!failuresBySeed.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.argosy.broker.simulation.leader;
 
 import io.argosy.broker.simulation.checker.Rule;
+import io.argosy.raft.sim.CampaignWorkers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,15 +123,7 @@ public final class HistoryCheckerCampaign {
 
     private int run(int jobs) throws InterruptedException {
         long began = System.nanoTime();
-        List<Thread> threads = new ArrayList<>();
-        for (int i = 0; i < jobs; i++) {
-            Thread thread = new Thread(this::runSeeds, "seeds-" + i);
-            thread.start();
-            threads.add(thread);
-        }
-        for (Thread thread : threads) {
-            thread.join();
-        }
+        CampaignWorkers.run(jobs, this::runSeeds);
         long seconds = Math.max(1, (System.nanoTime() - began) / 1_000_000_000);
         System.out.println(completedSeeds.get() + " seeds in " + seconds + " s, " + 60 * completedSeeds.get() / seconds
                 + " a minute, " + eventCount.get() + " events; violations: " + violationCountsByRule);

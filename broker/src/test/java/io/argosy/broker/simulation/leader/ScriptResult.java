@@ -15,6 +15,8 @@ record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, lo
             simulation.run();
         } catch (RuleViolation promise) {
             violatedRule = Optional.of(promise);
+        } catch (RuntimeException e) {
+            throw new IllegalStateException("seed " + script.seed() + " failed", e);
         }
         return new ScriptResult(
                 script,
