@@ -262,7 +262,7 @@ public final class ChaosHistoryChecker {
 
     private void onFoundInQueue(HistoryEvent event, Block block, int i) {
         QueueScan read = queues.computeIfAbsent(event.queueKey(), first -> new QueueScan());
-        long expected = read.nextOffset < 0 ? trimTracker.firstOffset(event.queueKey()) : read.nextOffset;
+        long expected = Math.max(read.nextOffset, trimTracker.firstOffset(event.queueKey()));
         if (event.offset() != expected) {
             reportViolation(
                     GuaranteeViolation.GAP,

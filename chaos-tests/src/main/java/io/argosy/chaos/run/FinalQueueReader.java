@@ -20,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 
 /** Reads all queues at the end of a chaos run, and reports each stored message to the history checker. */
 final class FinalQueueReader implements AutoCloseable {
@@ -54,12 +55,14 @@ final class FinalQueueReader implements AutoCloseable {
         for (ChaosTopic topic : ChaosTopic.values()) {
             for (QueueRef queue : client.queues(topic.topicName())) {
                 int place = topic.queueKey(queue.queueId());
-                Long next = positions.get(queue);
-                if (next == null) {
-                    next = reader.beginningOffset(queue);
-                    history.onTrimmed(place, mayBeTrimmed ? next : 0);
-                }
-                positions.put(queue, readToEnd(reader, queue, next, storedMessageRecorder(place, history)));
+                readRetained(reader, queue, begin -> {
+                    long next = positions.getOrDefault(queue, -1L);
+                    if (next < begin) {
+                        next = begin;
+                        history.onTrimmed(place, mayBeTrimmed ? begin : 0);
+                    }
+                    positions.put(queue, readToEnd(reader, queue, next, storedMessageRecorder(place, history)));
+                });
             }
         }
     }
@@ -76,8 +79,7 @@ final class FinalQueueReader implements AutoCloseable {
         // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
         try (ArgosyClient fresh = ProcessCluster.client(endpoints).build();
                 PullConsumer own = fresh.pullConsumer("chaos-checker").build()) {
-            positions.forEach((queue, end) -> {
-                long begin = own.beginningOffset(queue);
+            positions.forEach((queue, end) -> readRetained(own, queue, begin -> {
                 long[] hash = new long[1];
                 long last = readToEnd(own, queue, begin, message -> {
                     if (message.queueOffset() < end) {
@@ -85,7 +87,7 @@ final class FinalQueueReader implements AutoCloseable {
                     }
                 });
                 served.put(queue, new QueueDigest(begin, Math.min(last, end), hash[0]));
-            });
+            }));
         }
         return served;
     }
@@ -136,13 +138,11 @@ final class FinalQueueReader implements AutoCloseable {
     boolean tryRecordProcessedMessages() {
         boolean whole = true;
         for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS_TOPIC)) {
-            long begin = reader.beginningOffset(queue);
-            whole &= begin == 0;
-            readQueueIntoHistory(
+            long begin = readQueueIntoHistory(
                     queue,
-                    begin,
                     id -> HistoryEvent.delivered(
                             ChaosConsumerGroup.PROCESSING, id, 0, System.nanoTime(), System.currentTimeMillis()));
+            whole &= begin == 0;
         }
         return whole;
     }
@@ -173,19 +173,39 @@ final class FinalQueueReader implements AutoCloseable {
     void readDeadLetters() {
         for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
             for (QueueRef queue : queuesOf(DLQ_PREFIX + group.groupName())) {
-                readQueueIntoHistory(queue, reader.beginningOffset(queue), id -> HistoryEvent.deadLettered(group, id));
+                readQueueIntoHistory(queue, id -> HistoryEvent.deadLettered(group, id));
             }
         }
     }
 
-    /** Reads the queue to its end, and reports an event for each message with an intact body. */
-    private void readQueueIntoHistory(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
+    /** Reports an event for each message with an intact body, and returns the offset at which the queue starts. */
+    private long readQueueIntoHistory(QueueRef queue, LongFunction<HistoryEvent> fact) {
         LongConsumer add = id -> history.add(fact.apply(id));
-        readToEnd(
-                reader,
-                queue,
-                from,
-                message -> TestMessageBody.parseId(message.body()).ifPresent(add));
+        Consumer<ReceivedMessage> target =
+                message -> TestMessageBody.parseId(message.body()).ifPresent(add);
+        return readRetained(reader, queue, begin -> readToEnd(reader, queue, begin, target));
+    }
+
+    private long readRetained(PullConsumer consumer, QueueRef queue, LongConsumer read) {
+        return readRetained(() -> consumer.beginningOffset(queue), mayBeTrimmed, read);
+    }
+
+    /**
+     * Passes the first offset of a queue to {@code read}, and does so again if a trim makes the read fail. A trim can
+     * occur without sends, because each new leader checks the size of its own log. Returns the last offset passed.
+     */
+    static long readRetained(LongSupplier beginningOffset, boolean mayBeTrimmed, LongConsumer read) {
+        while (true) {
+            long begin = beginningOffset.getAsLong();
+            try {
+                read.accept(begin);
+                return begin;
+            } catch (RuntimeException e) {
+                if (!mayBeTrimmed || beginningOffset.getAsLong() <= begin) {
+                    throw e;
+                }
+            }
+        }
     }
 
     @Override
