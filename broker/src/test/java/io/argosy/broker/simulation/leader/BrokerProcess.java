@@ -156,10 +156,9 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         runAfter(0, this::compareClockWithPeers);
         // Like GrpcPeerTransport, the peers sample the clock as soon as they connect. A late response is not
         // simulated; see docs/operate/troubleshooting.md#a-clock-is-wrong for its effects.
-        simulation
-                .group()
-                .machines()
-                .forEach(peer -> peer.process().ifPresent(process -> process.sampleClock(machine)));
+        for (Machine peer : simulation.group().machines()) {
+            peer.process().ifPresent(process -> process.runAfter(0, () -> process.sampleClock(machine)));
+        }
     }
 
     private void compareClockWithPeers() {

@@ -67,8 +67,10 @@ final class Producer extends ClientProcess {
      * The messages of one request.
      *
      * @param acceptedIds the messages that an attempt stored while the broker rejected others
+     * @param timedOutIds the messages whose own entry in a response reported an unknown outcome
      */
-    private record Task(List<SentMessage> messages, FollowUp followUp, Set<String> acceptedIds) {}
+    private record Task(
+            List<SentMessage> messages, FollowUp followUp, Set<String> acceptedIds, Set<String> timedOutIds) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<String, Integer> queueCountsByTopic = new HashMap<>();
@@ -88,7 +90,7 @@ final class Producer extends ClientProcess {
     void register(BrokerProcess replica) {}
 
     void send(List<SentMessage> sent, FollowUp then) {
-        tasks.add(new Task(sent, then, new HashSet<>()));
+        tasks.add(new Task(sent, then, new HashSet<>(), new HashSet<>()));
         if (!busy) {
             sendNext();
         }
@@ -279,17 +281,26 @@ final class Producer extends ClientProcess {
                                             task.messages.get(0).topic(),
                                             response.getStatus().getMessage());
                         }
-                        response.getEntriesList().stream()
-                                .filter(entry -> code == Code.MULTIPLE_RESULTS
-                                        && entry.getStatus().getCode() == Code.OK)
-                                .forEach(entry -> {
-                                    task.acceptedIds.add(entry.getMessageId());
-                                    simulation.checker().onStored(entry.getMessageId(), entry.getOffset());
-                                });
+                        if (code == Code.MULTIPLE_RESULTS) {
+                            recordPartialResults(task, response);
+                        }
                         retry(task, tries, unknown || code == Code.PROXY_TIMEOUT);
                     }
                 },
                 () -> retry(task, tries, true));
+    }
+
+    private void recordPartialResults(Task task, SendMessageResponse response) {
+        for (int i = 0; i < response.getEntriesCount(); i++) {
+            SendResultEntry entry = response.getEntries(i);
+            String id = task.messages.get(i).id();
+            if (entry.getStatus().getCode() == Code.OK) {
+                task.acceptedIds.add(id);
+                simulation.checker().onStored(id, entry.getOffset());
+            } else if (entry.getStatus().getCode() == Code.PROXY_TIMEOUT) {
+                task.timedOutIds.add(id);
+            }
+        }
     }
 
     private void retry(Task task, int tries, boolean unknown) {
@@ -301,7 +312,7 @@ final class Producer extends ClientProcess {
             if (task.acceptedIds.contains(sent.id())) {
                 continue;
             }
-            if (unknown) {
+            if (unknown || task.timedOutIds.contains(sent.id())) {
                 simulation.checker().onSendOutcomeUnknown(sent.id());
             } else {
                 simulation.checker().onSendRejected(sent.id());
