@@ -8,7 +8,8 @@ usage() {
   cat <<'EOF'
 Usage: scripts/soak.sh [OPTIONS]
 
-Writes 1 KiB messages to every queue of a topic and reads them, while three replicas trim their logs and run a backup.
+Writes 1 KiB messages to every queue of a topic and reads them with a pull and a push consumer, while three replicas
+trim their logs and run a backup.
 Argosy, RocketMQ gRPC and RocketMQ remoting clients also produce and consume at a low rate on their own topics.
 
   --minutes N       duration after the warm-up (default 45)

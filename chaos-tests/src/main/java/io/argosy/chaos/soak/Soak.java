@@ -178,6 +178,13 @@ public final class Soak implements Callable<Integer> {
                 }
             }
         }
+        if (!unread) {
+            StalledConsumerHeap consumerHeap = clients.measureStalledConsumer();
+            System.out.println(consumerHeap);
+            if (consumerHeap.isViolation()) {
+                violations.add(consumerHeap.toString());
+            }
+        }
     }
 
     private static double longestPauseMillis(List<SoakSample> samples) {

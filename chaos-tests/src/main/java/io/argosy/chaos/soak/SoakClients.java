@@ -32,8 +32,10 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.apache.rocketmq.client.apis.ClientException;
 
-/** The producers and consumers of a soak test. Each pair has its own topic, and a consumer group of the same name. */
+/** The producers and consumers of a soak test. Each consumer group has a tracker of the same name. */
 final class SoakClients {
+
+    private static final String MAIN_TOPIC = "main";
 
     private static final int BODY_BYTES = 1024;
 
@@ -80,13 +82,7 @@ final class SoakClients {
     void startArgosyClients() {
         MessageTracker tracker = createTopic(new MessageTracker("argosy", 0, true), ORDERING_KEY_COUNT, "normal");
         String topic = tracker.topic();
-        resources.push(client.pushConsumer(topic)
-                .subscribe(topic)
-                .listener(message -> {
-                    tracker.onConsumed(messageNumberOf(message.bodyBuffer()));
-                    return ConsumeResult.SUCCESS;
-                })
-                .build());
+        startPushConsumer(topic, tracker);
         Producer producer = client.producer().build();
         sendSequentially(tracker, number -> producer.send(Message.of(topic, body(number))));
     }
@@ -145,9 +141,12 @@ final class SoakClients {
 
     /** Starts the main load, whose rate rises linearly during the first {@code rampSeconds}. */
     void startMainLoad(int queues, int rate, double rampSeconds, boolean unread) {
-        MessageTracker tracker = createTopic(new MessageTracker("main", queues, !unread), queues, "normal");
+        MessageTracker tracker = createTopic(new MessageTracker(MAIN_TOPIC, queues, !unread), queues, "normal");
+        MessageTracker pushTracker = new MessageTracker("main-push", 0, !unread);
         if (!unread) {
             startPullConsumer(tracker);
+            startPushConsumer(MAIN_TOPIC, pushTracker);
+            trackers.add(pushTracker);
         }
         Producer producer = client.producer()
                 .linger(Duration.ofMillis(5))
@@ -156,6 +155,7 @@ final class SoakClients {
         long startNanos = System.nanoTime();
         senders.add(startLoopThread(tracker, () -> sending, () -> {
             long number = tracker.beginSend();
+            pushTracker.beginSend();
             double atFullRate = (double) number / rate;
             double dueSeconds = atFullRate < rampSeconds / 2
                     ? Math.sqrt(2 * rampSeconds * atFullRate)
@@ -173,14 +173,31 @@ final class SoakClients {
                     // Measuring from the scheduled time includes the time for which the producer was blocked.
                     latencyMicros.recordValue((System.nanoTime() - dueNanos) / 1000);
                     tracker.onSendAcked(number, receipt.queueOffset());
+                    pushTracker.onSendAcked();
                 }
 
                 @Override
                 public void failed(ArgosyException failure) {
                     tracker.onSendFailed(number, failure);
+                    pushTracker.onSendFailed(number, failure);
                 }
             });
         }));
+    }
+
+    /** Measures a new push consumer on the retained messages of the main topic. Call this after {@link #finish}. */
+    StalledConsumerHeap measureStalledConsumer() {
+        return StalledConsumerHeap.measure(client, MAIN_TOPIC);
+    }
+
+    private void startPushConsumer(String topic, MessageTracker tracker) {
+        resources.push(client.pushConsumer(tracker.topic())
+                .subscribe(topic)
+                .listener(message -> {
+                    tracker.onConsumed(messageNumberOf(message.bodyBuffer()));
+                    return ConsumeResult.SUCCESS;
+                })
+                .build());
     }
 
     private void startPullConsumer(MessageTracker tracker) {
