@@ -16,8 +16,7 @@ final class ComparisonTables {
 
     private record Figure(ComparisonWorkload row, String metric) {}
 
-    private static final int README_ROWS_MAX = 12;
-    /** The README shows the first twelve of these that were measured, whichever system is ahead. */
+    /** The rows of the README, whichever system is ahead. */
     private static final List<Figure> README_FIGURES = List.of(
             new Figure(ComparisonWorkload.CONSUME, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.END_TO_END, ComparisonMetricNames.P50),
@@ -25,16 +24,12 @@ final class ComparisonTables {
             new Figure(ComparisonWorkload.THROUGHPUT_1K, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.THROUGHPUT_FSYNC, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.MANY_QUEUES, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.LATENCY, ComparisonMetricNames.P99),
             new Figure(ComparisonWorkload.DRAIN, ComparisonMetricNames.MESSAGES_PER_SECOND),
             new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.DRAIN_RATE),
-            new Figure(ComparisonWorkload.PRODUCER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.CONSUMER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.CONSUME_GRPC, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.FAILOVER, ComparisonMetricNames.DELIVERY_PAUSE),
             new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.P99),
-            new Figure(ComparisonWorkload.SINGLE_SENDS, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.THROUGHPUT_100, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.LATENCY, ComparisonMetricNames.P99));
+            new Figure(ComparisonWorkload.PRODUCER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND),
+            new Figure(ComparisonWorkload.CONSUMER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND));
 
     private final ComparisonResults results;
     private final DocumentationLanguage language;
@@ -61,7 +56,6 @@ final class ComparisonTables {
     String formatReadmeTable() {
         return formatSummary(README_FIGURES.stream()
                 .filter(figure -> isMeasured(figure.row))
-                .limit(README_ROWS_MAX)
                 .map(figure -> formatSummaryRow(figure.row, figure.row.referenceSystem(), figure.metric))
                 .toList());
     }
