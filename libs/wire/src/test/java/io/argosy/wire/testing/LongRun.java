@@ -17,9 +17,12 @@ public @interface LongRun {
 
     String PROPERTY = "argosy.long";
 
-    /** {@code scripts/TestReport.java} recognizes the tests of the long run by this text. */
+    /** {@code TestReport} recognizes the tests of the long run by this text. */
     String SKIP_REASON = "belongs to the long run: scripts/verify.sh --long";
 
     /** Whether this is the long run, in which some ordinary tests use more seeds or more data. */
     boolean ENABLED = Boolean.getBoolean(PROPERTY);
+
+    /** Whether this is the long run for a release, in which tests use their full counts. */
+    boolean RELEASE = Boolean.getBoolean(ReleaseRun.PROPERTY);
 }
