@@ -17,6 +17,7 @@
   <modules>
     <module>proto</module>
     <module>tools/lint</module>
+    <module>tools/build</module>
     <module>libs/wire</module>
     <module>libs/server</module>
     <module>libs/archive</module>
@@ -487,12 +488,11 @@
   </build>
 
   <profiles>
-    <!-- Tests an existing build without changing it, so that several Maven processes can share that build. -->
+    <!-- Uses the existing class files. -->
     <profile>
-      <id>prebuilt</id>
+      <id>compiled</id>
       <properties>
         <enforcer.skip>true</enforcer.skip>
-        <maven.test.failure.ignore>true</maven.test.failure.ignore>
       </properties>
       <build>
         <pluginManagement>
@@ -512,15 +512,28 @@
               </configuration>
             </plugin>
             <plugin>
-              <artifactId>maven-resources-plugin</artifactId>
-              <configuration>
-                <skip>true</skip>
-              </configuration>
-            </plugin>
-            <plugin>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
                 <skipMain>true</skipMain>
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <!-- With "compiled", tests an existing build without changing it, so that several Maven processes can share that build. -->
+    <profile>
+      <id>prebuilt</id>
+      <properties>
+        <maven.test.failure.ignore>true</maven.test.failure.ignore>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-resources-plugin</artifactId>
+              <configuration>
                 <skip>true</skip>
               </configuration>
             </plugin>
@@ -540,9 +553,16 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- What scripts/simulate.sh and scripts/mutants.sh run with. -->
+    <!-- Writes the class paths with which the scripts compile and run tests without Maven. -->
     <profile>
-      <id>simulate</id>
+      <id>classpath</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-console</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
       <build>
         <plugins>
           <plugin>

@@ -42,8 +42,8 @@ done
 
 . scripts/toolchain.sh
 ensure_toolchain
-. scripts/simulator.sh
-build_simulator raft
+. scripts/compile.sh
+compile_tests raft
 
 exec "$(jdk_java)" -XX:+UseSerialGC -Xmx1g -Xmn500m -Dlogback.configurationFile=logback-simulate.xml \
-  -cp "$(simulator_classpath raft)" io.argosy.raft.mutants.MutantRun "${args[@]}"
+  -cp "$(test_classpath raft)" io.argosy.raft.mutants.MutantRun "${args[@]}"

@@ -60,7 +60,7 @@ platforms=${platforms:-$host_platform}
 
 . scripts/toolchain.sh
 . scripts/build.sh
-. scripts/simulator.sh
+. scripts/compile.sh
 ensure_toolchain
 version=$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' pom.xml | head -n 1)
 jdk=$(dirname "$(dirname "$(readlink -f "$(jdk_java)")")")
@@ -141,7 +141,7 @@ assemble() {
 assemble_simulator() {
   local classes=raft/target/test-classes main=io/argosy/raft/sim/Campaign.class
   if [ ! -f $classes/$main ] || [ -n "$(find raft/src -name '*.java' -newer $classes/$main -print -quit)" ]; then
-    build_simulator raft
+    compile_tests raft
   fi
   mkdir -p "$1/classes"
   cp -r $classes/io $classes/logback-simulate.xml "$1/classes/"

@@ -99,9 +99,9 @@ if [ -d "$home/sim/classes" ]; then
 else
   . scripts/toolchain.sh
   ensure_toolchain
-  . scripts/simulator.sh
-  build_simulator $module
-  java=$(jdk_java) classes=$(simulator_classpath $module)
+  . scripts/compile.sh
+  compile_tests $module
+  java=$(jdk_java) classes=$(test_classpath $module)
 fi
 
 exec "$java" -XX:+UseSerialGC -Xmx1g -Xmn500m -Dsim.log=$level -Dsim.state="$state" \

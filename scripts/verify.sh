@@ -74,6 +74,7 @@ options=("${defaults[@]}" ${seed:+"-Dargosy.firstSeed=$seed"} ${options[@]+"${op
 
 . scripts/toolchain.sh
 ensure_toolchain
+. scripts/compile.sh
 # Like the servers, the tests need a locale in which the JVM can encode every file name.
 . scripts/jvm.sh
 use_utf8_locale || true
@@ -132,7 +133,7 @@ progress() {
 }
 
 # run_tests NAME MAVEN_ARGUMENT...: runs unit and integration tests on the existing build.
-run_tests() { stage "$@" -Pprebuilt --fail-never test failsafe:integration-test failsafe:verify; }
+run_tests() { stage "$@" -Pcompiled,prebuilt --fail-never test failsafe:integration-test failsafe:verify; }
 
 # suite NAME SUITE: tests the modules of one suite (see pom.xml).
 suite() {
@@ -164,7 +165,7 @@ await() {
 }
 
 report() {
-  "$(jdk_java)" -XX:TieredStopAtLevel=1 scripts/TestReport.java ${report_options[@]+"${report_options[@]}"} "$@" |
+  run_build_tool TestReport ${report_options[@]+"${report_options[@]}"} "$@" |
     tee "$logs/report.log" || failed+=" report"
 }
 

@@ -1,9 +1,12 @@
+package io.argosy.build;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -134,11 +137,12 @@ final class TestReport {
         classes.stream()
                 .sorted(Comparator.comparingDouble(TestClass::seconds).reversed())
                 .limit(SLOWEST)
-                .forEach(each -> System.out.printf("%8.1f  %-12s %s%n", each.seconds, each.module, each.name));
+                .forEach(each ->
+                        System.out.printf(Locale.ROOT, "%8.1f  %-12s %s%n", each.seconds, each.module, each.name));
         System.out.println("Modules, in seconds:");
         Map<String, Double> secondsByModule = new TreeMap<>();
         classes.forEach(each -> secondsByModule.merge(each.module, each.seconds, Double::sum));
-        secondsByModule.forEach((module, seconds) -> System.out.printf("%8.1f  %s%n", seconds, module));
+        secondsByModule.forEach((module, seconds) -> System.out.printf(Locale.ROOT, "%8.1f  %s%n", seconds, module));
 
         failures.forEach(failure -> System.out.println("\n" + failure + "\n"));
         String label = strict ? "FAILED (--strict): skipped" : "Skipped";
@@ -148,7 +152,12 @@ final class TestReport {
         if (longRunSkips > 0) {
             System.out.println("Skipped " + longRunSkips + " that belong to the long run: scripts/verify.sh --long");
         }
-        System.out.printf("%d passed, %d failed, %d skipped%n", passed, failures.size(), machineSkips + longRunSkips);
+        System.out.printf(
+                Locale.ROOT,
+                "%d passed, %d failed, %d skipped%n",
+                passed,
+                failures.size(),
+                machineSkips + longRunSkips);
         return passed > 0 && failures.isEmpty() && !(strict && machineSkips > 0);
     }
 }
