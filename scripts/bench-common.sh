@@ -1,12 +1,25 @@
 # Sourced by the benchmark scripts, before they parse their options. Each of them sets dir and defines delete_clusters.
 . "$(dirname "$0")/own-cluster.sh"
 
+harness_path='tools/bench-harness/target/classes:chaos-tests/target/classes:tools/cli/target/argosy-cli/lib/*'
+
+# The other scripts build Argosy without the harness.
+harness_is_built() {
+  local jar
+  jar=$(compgen -G 'tools/bench-harness/target/argosy-bench-harness-*.jar' | sed -n 1p) &&
+    [ -z "$(find {tools/bench-harness,benchmarks}/src/main -name '*.java' -newer "$jar" -print -quit)" ]
+}
+
 build_benchmarks() {
   require_linux "$scripts"
   . scripts/toolchain.sh
   ensure_toolchain
   . scripts/build.sh
-  build_argosy
+  if ! { argosy_is_built && harness_is_built; }; then
+    echo "==> building Argosy and the benchmark harness"
+    run_maven -pl tools/bench-harness package
+    touch tools/bench-harness/target/argosy-bench-harness-*.jar
+  fi
 }
 
 # Builds, locks the directory, sets commit, and arranges that the clusters are deleted at exit.
@@ -48,10 +61,11 @@ run_logged() {
   wait "$process"
 }
 
-# run_benchmark DESCRIPTION COMMAND OPTION...: runs a command of BenchMain that generates its load itself.
+# run_benchmark DESCRIPTION COMMAND OPTION...: runs a command of HarnessMain that generates its load itself.
 run_benchmark() {
+  build_class_archive
   echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
   echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: $1" | tee -a "$dir/results.txt"
   run_logged "$dir/results.txt" "$(jdk_java)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData \
-    -cp "tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain "${@:2}" --dir "$dir"
+    -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain "${@:2}" --dir "$dir"
 }

@@ -171,6 +171,7 @@ delete_clusters() {
   BENCH_BASELINE=${baseline:-$PWD} benchmarks/systems/argosy.sh wipe || true
 }
 prepare_benchmark
+build_class_archive
 if [ -n "$parts" ] && [ "${BENCH_CLIENT:-}" != plain ]; then
   for jar in {client/core,libs/wire,proto}/target/argosy-*.jar; do
     [ "$(shaded_jar .)" -nt "$jar" ] || run_maven -pl client/shaded package
@@ -189,5 +190,5 @@ if ! "${isolated[@]}" true 2>/dev/null; then
 fi
 
 run_logged "$dir/bench.log" "${isolated[@]}" "$(jdk_java)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
-  -cp "tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain compare --dir "$dir" --commit "$commit" \
+  -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain compare --dir "$dir" --commit "$commit" \
   --rounds "$rounds" --systems "argosy,$selected" "${options[@]}" "${durations[@]}"

@@ -1,40 +1,36 @@
 #!/usr/bin/env bash
-# Measures the accounting of bytes per topic and the reserve pool, on dedicated clusters.
+# Measures the reserve pool, on dedicated clusters.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/bench-common.sh"
 
 usage() {
   cat <<'EOF'
-Usage: scripts/bench-reserve.sh [--parts PART,...] [--rate MB] [--queues N] [--rounds N] [--time-percent N] [--dir DIR]
-                                [--base-port PORT]
+Usage: scripts/bench-reserve.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR] [--base-port PORT]
 
 Measures what it costs to protect quiet topics from a busy one, and prints every round and the medians. Each part takes up to
 five minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
-                       accounting  throughput and CPU time with and without counting the bytes of each topic
                        latency     p99 of sends while the reserve pool is empty, filling and full
                        memory      the broker's memory with a full pool of 100 MiB and of 1 GiB
   --rate MB          latency: the load in MB/s (default 40)
-  --queues N         accounting: the number of queues (default 64)
-  --rounds N         rounds per part (default 8 for each half of accounting, 4 for latency; memory has one)
+  --rounds N         latency: the number of rounds (default 4)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-reserve)
-  --base-port PORT   first of the 60 ports that the servers use (default 24800)
+  --base-port PORT   first of the 40 ports that the servers use (default 24800)
 
 Exit codes: 1 if a send failed, the leader changed or the quiet topic was not saved, 2 for an invalid option.
 EOF
 }
 
-dir=$PWD/data/bench-reserve base_port=24800 parts=accounting,latency,memory options=()
+dir=$PWD/data/bench-reserve base_port=24800 parts=latency,memory options=()
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --parts) need "$1" "comma-separated names" "${2:-}"; parts=$2; shift 2 ;;
     --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
-    --queues) need_number "$1" 1 65536 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --time-percent) need_number "$1" 40 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     -h | --help) usage; exit 0 ;;
     *) reject "unknown option $1" ;;
@@ -42,16 +38,15 @@ while [ $# -gt 0 ]; do
 done
 for part in ${parts//,/ }; do
   case $part in
-    accounting | latency | memory) ;;
-    *) reject "--parts takes accounting, latency and memory, not '$part'" ;;
+    latency | memory) ;;
+    *) reject "--parts takes latency and memory, not '$part'" ;;
   esac
 done
 require_own_directory "$dir"
 
 delete_clusters() {
   wipe_cluster "$dir/primary"
-  wipe_cluster "$dir/held"
-  rm -rf "$dir/primary" "$dir/held"
+  rm -rf "$dir/primary"
 }
 prepare_benchmark
 run_benchmark "${options[*]:-none}" reserve --base-port "$base_port" --parts "$parts" ${options[@]+"${options[@]}"}

@@ -61,7 +61,7 @@ case ${1:-} in
         ;;
     esac
     # shellcheck disable=SC2086
-    exec "$java" $client_flags -Drocketmq.log.level=WARN -Duser.home="$work" -cp "$path" io.argosy.benchmarks.BenchMain \
+    exec "$java" $client_flags -Drocketmq.log.level=WARN -Duser.home="$work" -cp "$path" io.argosy.benchmarks.harness.HarnessMain \
       "$@" --endpoints "$endpoints" --pids "$work" --control "$self" "${driver_options[@]}"
     ;;
   *) sed -n '2,3p' "$0" >&2; exit 2 ;;

@@ -92,7 +92,7 @@ case ${1:-} in
     shift
     # shellcheck disable=SC2086
     exec "$java" $client_flags -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
-      -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.BenchMain "$@" \
+      -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
       --driver kafka --endpoints "$endpoints" --pids "$pids" --control "$self"
     ;;
   *) sed -n '2,4p' "$0" >&2; exit 2 ;;

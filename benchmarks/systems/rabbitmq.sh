@@ -62,7 +62,7 @@ case ${1:-} in
   bench)
     shift
     # shellcheck disable=SC2086
-    exec "$java" $client_flags -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.BenchMain "$@" \
+    exec "$java" $client_flags -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
       --driver rabbitmq --endpoints "127.0.0.1:$(port 1),127.0.0.1:$(port 2),127.0.0.1:$(port 3)" --pids "$pids" --control "$self"
     ;;
   *) sed -n '2,3p' "$0" >&2; exit 2 ;;

@@ -168,14 +168,14 @@ case ${1:-} in
       *" --driver official "*)
         # shellcheck disable=SC2086
         exec "$java" $client_flags -Drocketmq.log.level=WARN -Duser.home="$work/home/client" \
-          -cp "$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*" io.argosy.benchmarks.BenchMain \
+          -cp "$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*" io.argosy.benchmarks.harness.HarnessMain \
           "$@" --endpoints 127.0.0.1:$grpc --pids "$pids" --control "$self"
         ;;
     esac
     # shellcheck disable=SC2086
     exec "$java" $client_flags -Drocketmq.serialize.type=ROCKETMQ -Drocketmq.client.logRoot="$work/logs/client" \
       -Drocketmq.client.logLevel=ERROR -Duser.home="$work/home/client" \
-      -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.BenchMain "$@" \
+      -cp "$(bench_path):$work/classes:$work/lib/*" io.argosy.benchmarks.harness.HarnessMain "$@" \
       --driver rocketmq --endpoints 127.0.0.1:$namesrv --pids "$pids" --control "$self" \
       -O brokerPorts="$(port 1),$(port 2),$(port 3)"
     ;;

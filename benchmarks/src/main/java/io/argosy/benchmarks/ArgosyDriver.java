@@ -43,7 +43,7 @@ import java.util.function.Consumer;
  * and {@code opsPorts} (comma-separated, in replica order). Connection options such as {@code secretFile},
  * {@code user} and {@code tls} come from the command line.
  */
-final class ArgosyDriver implements Driver {
+public final class ArgosyDriver implements Driver {
 
     private static final Set<String> SUPPORTED_OPTIONS = Set.of(
             "lingerMillis",
@@ -74,7 +74,7 @@ final class ArgosyDriver implements Driver {
     private final ArgosyClient client;
     private final Optional<BenchmarkTopicAdmin> admin;
 
-    ArgosyDriver(Setup setup) {
+    public ArgosyDriver(Setup setup) {
         for (String option : setup.options().keySet()) {
             if (!SUPPORTED_OPTIONS.contains(option)) {
                 throw new IllegalArgumentException("no option " + option + "; there are " + SUPPORTED_OPTIONS);

@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.Spec.Target;
 
 /** The command-line options that all benchmarks share, and the code that runs a benchmark with them. */
-final class BenchmarkOptions {
+public final class BenchmarkOptions {
 
     private static final String ENDPOINTS = "127.0.0.1:8081";
 
@@ -176,7 +176,7 @@ final class BenchmarkOptions {
         }
     }
 
-    ResourceUsageMeter resourceUsageMeter() {
+    public ResourceUsageMeter resourceUsageMeter() {
         return new ResourceUsageMeter(findPidDirectory());
     }
 
@@ -185,7 +185,7 @@ final class BenchmarkOptions {
     }
 
     /** Opens a driver with the command line's driver options plus {@code extraOptions}. */
-    Driver openDriver(Map<String, String> extraOptions) throws Exception {
+    public Driver openDriver(Map<String, String> extraOptions) throws Exception {
         Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
                 .map(ServiceLoader.Provider::get)
                 .filter(each -> each.name().equals(driver))
@@ -215,7 +215,7 @@ final class BenchmarkOptions {
     }
 
     /** Returns the program that kills and restarts nodes, or fails with a usage error if there is none. */
-    NodeControlScript requireControlScript() {
+    public NodeControlScript requireControlScript() {
         return Optional.ofNullable(controlScript)
                 .or(() -> isClusterLocal() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
                 .map(NodeControlScript::new)

@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Formats results of {@code argosy bench} as Markdown: a table per workload, with a column per configuration. */
-final class BenchmarkReport {
+public final class BenchmarkReport {
 
     private BenchmarkReport() {}
 
-    static String toMarkdown(List<Entry> entries) throws IOException {
+    public static String toMarkdown(List<Entry> entries) throws IOException {
         // By workload, configuration and run. A later result of the same run replaces an earlier one.
         Map<String, Map<String, Map<Integer, Entry>>> tables = new TreeMap<>();
         for (Entry entry :

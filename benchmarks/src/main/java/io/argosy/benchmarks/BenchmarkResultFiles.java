@@ -17,14 +17,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Reads and appends benchmark results, which are stored as JSON lines in the {@code *.jsonl} files of a directory. */
-final class BenchmarkResultFiles {
+public final class BenchmarkResultFiles {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     private BenchmarkResultFiles() {}
 
     /** One stored benchmark result, reduced to the fields that the Markdown report uses. */
-    record Entry(
+    public record Entry(
             String row,
             String contestant,
             int run,
@@ -33,12 +33,12 @@ final class BenchmarkResultFiles {
             int slicesQuiet,
             int slices,
             Map<String, Double> figures) {
-        Entry {
+        public Entry {
             figures = Map.copyOf(figures);
         }
     }
 
-    static void append(Path file, JsonNode line) throws IOException {
+    public static void append(Path file, JsonNode line) throws IOException {
         if (file.toAbsolutePath().getParent() != null) {
             Files.createDirectories(file.toAbsolutePath().getParent());
         }
@@ -51,7 +51,7 @@ final class BenchmarkResultFiles {
     }
 
     /** Reads all results in the directory, and skips lines that a crash truncated. */
-    static List<Entry> read(Path directory) throws IOException {
+    public static List<Entry> read(Path directory) throws IOException {
         List<Entry> entries = new ArrayList<>();
         if (!Files.isDirectory(directory)) {
             return entries;

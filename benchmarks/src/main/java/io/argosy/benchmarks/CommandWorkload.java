@@ -17,10 +17,10 @@ import java.util.Objects;
  *
  * @param estimatedOverheadSeconds the estimated time needed in addition to warm-up and measurement
  */
-record CommandWorkload(
+public record CommandWorkload(
         String suitePart, ClusterUse use, int estimatedOverheadSeconds, Configuration configuration, String arguments) {
 
-    enum ClusterUse {
+    public enum ClusterUse {
         /** A warmed-up cluster that the next workload can reuse. */
         SHARED,
         /** A warmed-up cluster that is discarded afterward. */
@@ -30,18 +30,18 @@ record CommandWorkload(
     }
 
     /** A line of the resource {@code configurations.txt}. */
-    record Configuration(
+    public record Configuration(
             String name, String cluster, String durability, String throughputArguments, String latencyArguments) {
-        String systemName() {
+        public String systemName() {
             return cluster.substring(0, cluster.indexOf('/'));
         }
 
-        String serverConfigurationName() {
+        public String serverConfigurationName() {
             return cluster.substring(cluster.indexOf('/') + 1);
         }
     }
 
-    static Map<String, Configuration> configurations() throws IOException {
+    public static Map<String, Configuration> configurations() throws IOException {
         Map<String, Configuration> byName = new HashMap<>();
         for (String[] cells : readTable("configurations.txt")) {
             byName.put(cells[0], new Configuration(cells[0], cells[1], cells[2], cells[3], cells[4]));
@@ -49,7 +49,7 @@ record CommandWorkload(
         return byName;
     }
 
-    static List<CommandWorkload> all() throws IOException {
+    public static List<CommandWorkload> all() throws IOException {
         Map<String, Configuration> configurations = configurations();
         List<CommandWorkload> all = new ArrayList<>();
         for (String[] cells : readTable("workloads.txt")) {

@@ -21,7 +21,7 @@ import org.HdrHistogram.Histogram;
  * Measures raw disk throughput with one write and one fsync per batch. By default, it imitates three replicas: three
  * concurrent writers, each with a preallocated, zero-filled segment.
  */
-final class DiskWriteBenchmark {
+public final class DiskWriteBenchmark {
 
     static final int BATCH_BYTES_MAX = 64 << 20;
 
@@ -38,7 +38,7 @@ final class DiskWriteBenchmark {
      *     reaches
      * @param fsyncNanos the latencies of writing and fsyncing one batch
      */
-    record DiskResult(double writerBytesPerSecond, double fsyncsPerSecond, Histogram fsyncNanos) {}
+    public record DiskResult(double writerBytesPerSecond, double fsyncsPerSecond, Histogram fsyncNanos) {}
 
     private record Writer(long bytes, long batches, double seconds, Histogram latencyNanos) {
         double bytesPerSecond() {
@@ -51,14 +51,14 @@ final class DiskWriteBenchmark {
     }
 
     /** Whether the benchmark overwrites disk blocks that are already allocated, or appends new ones. */
-    enum WriteMode {
+    public enum WriteMode {
         /** Overwrites preallocated blocks, so that an fsync writes only data. */
         WRITTEN_BEFORE,
         /** Appends to a growing file, so that an fsync also writes the file's size and block map. */
         NEW
     }
 
-    static DiskResult measure(Path directory, int batchBytes, int writers, WriteMode place, Duration time)
+    public static DiskResult measure(Path directory, int batchBytes, int writers, WriteMode place, Duration time)
             throws Exception {
         Files.createDirectories(directory);
         ExecutorService threads = Executors.newFixedThreadPool(writers);

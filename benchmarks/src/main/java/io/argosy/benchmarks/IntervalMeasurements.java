@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * @param otherProcessesCpu the CPU time of all other processes
  * @param stolenCpu the CPU time that the host gave to other virtual machines
  */
-record IntervalMeasurements(
+public record IntervalMeasurements(
         double seconds,
         long messages,
         long failures,
@@ -23,22 +23,22 @@ record IntervalMeasurements(
         int processors) {
 
     /** An interval counts as disturbed if other processes and virtual machines use more of the CPU time. */
-    static final double EXTERNAL_CPU_SHARE_MAX = 0.08;
+    public static final double EXTERNAL_CPU_SHARE_MAX = 0.08;
 
-    IntervalMeasurements {
+    public IntervalMeasurements {
         cpuByServer = Map.copyOf(cpuByServer);
     }
 
-    double rate() {
+    public double rate() {
         return messages / seconds;
     }
 
-    double totalServerCpu() {
+    public double totalServerCpu() {
         return cpuByServer.values().stream().mapToDouble(Double::doubleValue).sum();
     }
 
     /** Returns the share of the machine's CPU that other processes and virtual machines used. */
-    double externalCpuShare() {
+    public double externalCpuShare() {
         return (otherProcessesCpu + stolenCpu) / (seconds * processors);
     }
 

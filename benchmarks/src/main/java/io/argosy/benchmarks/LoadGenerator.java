@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /** Sends messages to a system from background threads until it is stopped or reaches its message limit. */
-final class LoadGenerator {
+public final class LoadGenerator {
 
     private static final int BODY_COUNT = 64;
     private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(60);
@@ -33,7 +33,7 @@ final class LoadGenerator {
      * @param timestamped whether each body starts with its scheduled send time
      * @param messageLimit the total number of messages, or 0 for no limit
      */
-    record LoadProfile(
+    public record LoadProfile(
             SendTargetSelector target,
             int bodyBytes,
             double ratePerSecond,
@@ -46,7 +46,7 @@ final class LoadGenerator {
             return new LoadProfile(target, bodyBytes, 0, threads, inFlight, false, 0);
         }
 
-        static LoadProfile paced(SendTargetSelector target, int bodyBytes, double ratePerSecond) {
+        public static LoadProfile paced(SendTargetSelector target, int bodyBytes, double ratePerSecond) {
             return new LoadProfile(target, bodyBytes, ratePerSecond, 1, 0, false, 0);
         }
 
@@ -54,7 +54,7 @@ final class LoadGenerator {
             return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlightMessagesMax, true, messageLimit);
         }
 
-        LoadProfile withLimit(long messages) {
+        public LoadProfile withLimit(long messages) {
             return new LoadProfile(
                     target, bodyBytes, ratePerSecond, threads, inFlightMessagesMax, timestamped, messages);
         }
@@ -85,7 +85,7 @@ final class LoadGenerator {
     }
 
     /** Starts sending. The caller remains responsible for closing the senders. */
-    static LoadGenerator start(LoadProfile profile, List<Sender> senders, LoadStatistics counters) {
+    public static LoadGenerator start(LoadProfile profile, List<Sender> senders, LoadStatistics counters) {
         LoadGenerator load = new LoadGenerator(profile, senders, counters);
         for (int i = 0; i < profile.threads; i++) {
             int number = i;
@@ -201,7 +201,7 @@ final class LoadGenerator {
     }
 
     /** Waits until the configured number of messages has been acknowledged or has failed. */
-    void awaitMessageLimit() throws Exception {
+    public void awaitMessageLimit() throws Exception {
         for (Thread thread : threads) {
             thread.join();
         }
@@ -212,7 +212,7 @@ final class LoadGenerator {
     }
 
     /** Stops sending, and waits for the outcome of the messages in flight. Their failures are counted. */
-    void finish() throws Exception {
+    public void finish() throws Exception {
         finishRequested = true;
         awaitMessageLimit();
     }
@@ -228,7 +228,7 @@ final class LoadGenerator {
     }
 
     /** Stops sending, without waiting for in-flight messages. */
-    void stop() {
+    public void stop() {
         stopped = true;
         threads.forEach(Thread::interrupt);
         long deadlineNanos = System.nanoTime() + FINISH_TIMEOUT.toNanos();

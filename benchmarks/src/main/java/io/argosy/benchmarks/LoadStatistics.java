@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts completed and failed messages, and records their latencies. Thread-safe, except for {@link #takeLatencies}.
  */
-final class LoadStatistics {
+public final class LoadStatistics {
 
     private final LongAdder completedCount = new LongAdder();
     private final LongAdder failedCount = new LongAdder();
@@ -18,12 +18,12 @@ final class LoadStatistics {
     private final Recorder latencies = new Recorder(3);
     private @Nullable Histogram recycledHistogram;
 
-    void countCompleted(int messages) {
+    public void countCompleted(int messages) {
         completedCount.add(messages);
     }
 
     /** Counts one message, and records its latency from its scheduled send time. */
-    void recordCompletion(long dueNanos) {
+    public void recordCompletion(long dueNanos) {
         completedCount.increment();
         latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));
     }
@@ -33,22 +33,22 @@ final class LoadStatistics {
         firstFailure.compareAndSet(null, failure);
     }
 
-    long completedCount() {
+    public long completedCount() {
         return completedCount.sum();
     }
 
-    long failedCount() {
+    public long failedCount() {
         return failedCount.sum();
     }
 
-    Optional<Throwable> firstFailure() {
+    public Optional<Throwable> firstFailure() {
         return Optional.ofNullable(firstFailure.get());
     }
 
     /**
      * Returns the latencies recorded since the last call, in nanoseconds. The histogram is valid until the next call.
      */
-    Histogram takeLatencies() {
+    public Histogram takeLatencies() {
         Histogram taken = latencies.getIntervalHistogram(recycledHistogram);
         recycledHistogram = taken;
         return taken;

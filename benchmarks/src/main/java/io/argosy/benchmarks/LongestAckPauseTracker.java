@@ -1,14 +1,14 @@
 package io.argosy.benchmarks;
 
 /** Tracks the longest gap between two consecutive acknowledgments. Thread-safe. */
-final class LongestAckPauseTracker {
+public final class LongestAckPauseTracker {
 
     private long lastAckNanos;
     private boolean hasAck;
     private long longestNanos;
     private long count;
 
-    synchronized void onAck(long nowNanos) {
+    public synchronized void onAck(long nowNanos) {
         if (hasAck) {
             longestNanos = Math.max(longestNanos, nowNanos - lastAckNanos);
         }
@@ -22,7 +22,7 @@ final class LongestAckPauseTracker {
         longestNanos = 0;
     }
 
-    synchronized long longestNanos() {
+    public synchronized long longestNanos() {
         return longestNanos;
     }
 

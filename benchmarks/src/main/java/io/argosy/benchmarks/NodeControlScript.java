@@ -11,18 +11,18 @@ import java.util.concurrent.TimeUnit;
  * Runs the external program that kills and restarts a system's nodes, with arguments such as {@code kill N},
  * {@code restart N} or {@code kill all}.
  */
-final class NodeControlScript {
+public final class NodeControlScript {
 
     private static final long TIMEOUT_SECONDS = 600;
 
     private final Path program;
 
-    NodeControlScript(Path program) {
+    public NodeControlScript(Path program) {
         this.program = program;
     }
 
     /** Runs the program and waits for it to exit. Its output goes to standard error. */
-    void run(String... arguments) throws IOException, InterruptedException {
+    public void run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(program.toString());
         command.addAll(Arrays.asList(arguments));

@@ -12,7 +12,7 @@ import java.util.OptionalDouble;
 import java.util.stream.Stream;
 
 /** Reads CPU time and memory use from Linux's {@code /proc}, which counts CPU time in ticks of 10 ms. */
-final class ProcStatReader {
+public final class ProcStatReader {
 
     private static final double TICKS_PER_SECOND = 100;
     private static final long KTHREADD_PID = 2;
@@ -25,7 +25,7 @@ final class ProcStatReader {
         this.procDirectory = procDirectory;
     }
 
-    static ProcStatReader ofThisMachine() {
+    public static ProcStatReader ofThisMachine() {
         return new ProcStatReader(Path.of("/proc"));
     }
 
@@ -37,9 +37,9 @@ final class ProcStatReader {
      *     work such as writeback cannot be attributed to one process
      * @param stealSeconds the steal time, which the host gave to other virtual machines
      */
-    record Machine(double busySeconds, double stealSeconds) {}
+    public record Machine(double busySeconds, double stealSeconds) {}
 
-    Machine machineCpu() {
+    public Machine machineCpu() {
         double busy = cpuOfAllProcesses().stream()
                 .filter(process -> process.parentPid != KTHREADD_PID)
                 .mapToDouble(Cpu::secondsWithChildren)
@@ -48,7 +48,7 @@ final class ProcStatReader {
     }
 
     /** Seconds that all processors have been idle while disk I/O was outstanding, since the machine started. */
-    double ioWaitSeconds() {
+    public double ioWaitSeconds() {
         return totalCpuSeconds(IO_WAIT_FIELD);
     }
 
@@ -61,14 +61,14 @@ final class ProcStatReader {
     }
 
     /** Returns the CPU seconds of a process, or empty if it has exited. */
-    OptionalDouble processCpuSeconds(long pid) {
+    public OptionalDouble processCpuSeconds(long pid) {
         return read(procDirectory.resolve(Long.toString(pid)))
                 .map(process -> OptionalDouble.of(process.ownSeconds))
                 .orElseGet(OptionalDouble::empty);
     }
 
     /** Returns the CPU seconds of the running threads of a process whose names begin with one of the prefixes. */
-    double threadCpuSeconds(long pid, List<String> prefixes) throws IOException {
+    public double threadCpuSeconds(long pid, List<String> prefixes) throws IOException {
         double seconds = 0;
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(procDirectory.resolve(pid + "/task"))) {
             for (Path thread : threads) {
@@ -90,12 +90,12 @@ final class ProcStatReader {
     }
 
     /** Returns the resident memory of a process in MiB, or empty if it has exited. */
-    OptionalDouble residentMebibytes(long pid) {
+    public OptionalDouble residentMebibytes(long pid) {
         return readMemoryMebibytes(pid, "VmRSS:");
     }
 
     /** Returns the highest resident memory that a process has had in MiB, or empty if it has exited. */
-    OptionalDouble peakResidentMebibytes(long pid) {
+    public OptionalDouble peakResidentMebibytes(long pid) {
         return readMemoryMebibytes(pid, "VmHWM:");
     }
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Scrapes the Prometheus metrics of a local replica, and sums the series of each metric across their labels. */
-final class ReplicaMetricsScraper {
+public final class ReplicaMetricsScraper {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Pattern METRIC_NAME_END = Pattern.compile("[{ ]");
@@ -22,12 +22,12 @@ final class ReplicaMetricsScraper {
 
     private ReplicaMetricsScraper() {}
 
-    static Map<String, Double> read(String port) throws IOException, InterruptedException {
+    public static Map<String, Double> read(String port) throws IOException, InterruptedException {
         return parse(get(port, "/metrics"));
     }
 
     /** Returns the body of the replica's {@code /readyz}, or empty if the replica does not listen yet. */
-    static Optional<String> readiness(String port) throws IOException, InterruptedException {
+    public static Optional<String> readiness(String port) throws IOException, InterruptedException {
         try {
             return Optional.of(get(port, "/readyz"));
         } catch (ConnectException starting) {

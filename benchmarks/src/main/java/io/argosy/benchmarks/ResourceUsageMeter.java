@@ -11,14 +11,14 @@ import java.util.OptionalDouble;
 import java.util.TreeMap;
 
 /** Measures the CPU time of the client, the servers and all other processes, and the servers' memory. */
-final class ResourceUsageMeter {
+public final class ResourceUsageMeter {
 
     private final ProcStatReader proc = ProcStatReader.ofThisMachine();
     private final Optional<Path> pidDirectory;
     private final int processors = Runtime.getRuntime().availableProcessors();
 
     /** @param pidDirectory the directory with a NAME.pid file for each server; if empty, the servers are not measured */
-    ResourceUsageMeter(Optional<Path> pidDirectory) {
+    public ResourceUsageMeter(Optional<Path> pidDirectory) {
         this.pidDirectory = pidDirectory;
     }
 
@@ -27,7 +27,7 @@ final class ResourceUsageMeter {
     }
 
     /** Returns the process ID of each server, by name. */
-    Map<String, Long> serverPids() {
+    public Map<String, Long> serverPids() {
         Map<String, Long> servers = new TreeMap<>();
         if (pidDirectory.isEmpty()) {
             return servers;
@@ -56,7 +56,7 @@ final class ResourceUsageMeter {
     }
 
     /** Starts a measurement interval. */
-    OpenInterval startInterval() {
+    public OpenInterval startInterval() {
         return new OpenInterval();
     }
 
@@ -65,7 +65,7 @@ final class ResourceUsageMeter {
     }
 
     /** A measurement interval that has started, with the CPU counters at its start. */
-    final class OpenInterval {
+    public final class OpenInterval {
         private final Map<String, Long> pids = ResourceUsageMeter.this.serverPids();
         private final Map<String, Double> serverCpuAtStart = cpuByServer(pids);
         private final double clientCpuAtStart = clientCpuSeconds();
@@ -83,7 +83,7 @@ final class ResourceUsageMeter {
             return used;
         }
 
-        IntervalMeasurements end(long messages, long failures) {
+        public IntervalMeasurements end(long messages, long failures) {
             double seconds = (System.nanoTime() - startNanos) / 1e9;
             ProcStatReader.Machine machine = proc.machineCpu();
             double client = clientCpuSeconds() - clientCpuAtStart;

@@ -9,9 +9,9 @@ import java.util.List;
  * @param queues the number of queues of each topic
  * @param sendsToEveryQueue true to send to all queues in round-robin order, false to let the client choose
  */
-record SendTargetSelector(List<String> topics, int queues, boolean sendsToEveryQueue) {
+public record SendTargetSelector(List<String> topics, int queues, boolean sendsToEveryQueue) {
 
-    SendTargetSelector {
+    public SendTargetSelector {
         topics = List.copyOf(topics);
     }
 

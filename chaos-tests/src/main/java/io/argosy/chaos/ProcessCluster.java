@@ -112,7 +112,7 @@ public class ProcessCluster implements AutoCloseable {
         return "127.0.0.1:" + (replicaPort(replica) + 1);
     }
 
-    Path secretFile() {
+    public Path secretFile() {
         return directory.resolve("cluster.secret");
     }
 

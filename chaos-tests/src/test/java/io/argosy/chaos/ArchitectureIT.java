@@ -31,6 +31,7 @@ class ArchitectureIT {
             Map.entry("wire", List.of("proto")),
             Map.entry("raft", List.of("proto", "wire")),
             Map.entry("client", List.of("proto", "wire")),
+            Map.entry("benchmarks", List.of("proto", "wire", "client")),
             Map.entry("admin", List.of("proto", "wire", "client")),
             Map.entry("console", List.of("proto", "wire", "client", "admin")),
             Map.entry("namesrv", List.of("proto", "wire", "server")),

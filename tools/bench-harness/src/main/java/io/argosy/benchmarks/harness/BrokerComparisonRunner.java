@@ -1,0 +1,542 @@
+package io.argosy.benchmarks.harness;
+
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY_GRPC_CLIENT;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY_REMOTING_CLIENT;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.MACHINE;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.RABBITMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ_PROXY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_BASELINE;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES;
+
+import io.argosy.benchmarks.harness.ComparisonResultLine.Kind;
+import io.argosy.benchmarks.harness.LoadWorkerRequest.Action;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Runs the published comparison of brokers: warms each system up, then measures the systems in turn in short runs.
+ *
+ * <p>Every result is recorded as soon as it is measured. A failure is recorded too, and affects only one workload on
+ * one system. The benchmark documentation describes the workloads and settings in prose, so update it together with
+ * this class.
+ */
+final class BrokerComparisonRunner {
+
+    /** Groups of workloads that can be run separately, in the order in which they run. */
+    enum Part {
+        /** The first workload of {@link #THROUGHPUT} alone. */
+        THROUGHPUT_1K,
+        THROUGHPUT,
+        LATENCY,
+        CONSUME,
+        END_TO_END,
+        KAFKA_TOOLS,
+        FSYNC,
+        KAFKA_TOOLS_FSYNC,
+        REMOTING,
+        CONSUME_REMOTING,
+        CONSUME_GRPC,
+        QUEUES,
+        LEADER_KILL,
+        FIFO_PAUSE,
+        DELAY
+    }
+
+    /** Stores a line of the result file. */
+    interface Recorder {
+        void record(
+                Kind kind,
+                ComparisonWorkload row,
+                String system,
+                int round,
+                Map<String, Double> metrics,
+                Map<String, String> details)
+                throws IOException;
+    }
+
+    /**
+     * The size of a broker comparison.
+     *
+     * @param rounds how often each workload is measured on each system
+     * @param scaleFactor the multiplier for all durations and for the number of backlog messages; less than 1 only for a
+     *     quick test of the setup
+     * @param warmUpFactor a further multiplier for the warm-ups
+     */
+    record Settings(int rounds, double scaleFactor, double warmUpFactor) {}
+
+    /** Adds network delay between the replicas of clusters that start before the result is closed. */
+    interface ReplicaDelay {
+        Closeable start() throws IOException, InterruptedException;
+    }
+
+    /** One workload on one broker system, with the name that identifies this pair in the result file. */
+    private record Candidate(String name, ComparedSystem system, Workload workload, WarmUpPolicy warmUp) {
+
+        Candidate with(Workload otherWorkload, WarmUpPolicy otherWarmUp) {
+            return new Candidate(name, system, otherWorkload, otherWarmUp);
+        }
+
+        Map<String, Double> run(Action action, double seconds) throws IOException, InterruptedException {
+            return system.run(LoadWorkerRequest.of(action, workload, seconds));
+        }
+    }
+
+    private interface Task {
+        void run(Candidate candidate, int round) throws Exception;
+    }
+
+    private static final int FAILURES_MAX = 2;
+    private static final long BACKLOG_MESSAGES = 1_000_000;
+    private static final long TOOL_BACKLOG_MESSAGES = 2_000_000;
+    private static final int TOOL_WARM_UP_READS = 8;
+
+    /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
+    private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.ofSeconds(20, 30);
+
+    private final Map<String, ComparedSystem> systems;
+    private final Callable<Double> diskMegabytesPerSecond;
+    private final ReplicaDelay replicaDelay;
+    private final Settings settings;
+    private final Recorder recorder;
+
+    /**
+     * @param systems the broker systems to compare, keyed by the names in {@link ComparisonResultLine}; all but Argosy
+     *     may be absent
+     */
+    BrokerComparisonRunner(
+            Map<String, ComparedSystem> systems,
+            Callable<Double> diskMegabytesPerSecond,
+            ReplicaDelay replicaDelay,
+            Settings settings,
+            Recorder recorder) {
+        this.systems = Map.copyOf(systems);
+        this.diskMegabytesPerSecond = diskMegabytesPerSecond;
+        this.replicaDelay = replicaDelay;
+        this.settings = settings;
+        this.recorder = recorder;
+    }
+
+    /** Runs the given groups of workloads, and then stops all systems. */
+    void run(List<Part> parts) throws IOException, InterruptedException {
+        for (Part part : parts.stream().distinct().sorted().toList()) {
+            switch (part) {
+                case THROUGHPUT_1K -> measureLargeBatchedSends();
+                case THROUGHPUT -> {
+                    if (!parts.contains(Part.THROUGHPUT_1K)) {
+                        measureLargeBatchedSends();
+                    }
+                    measureSmallBatchedSends();
+                }
+                case LATENCY -> measureLatency();
+                case CONSUME ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.CONSUME,
+                            candidates(ComparisonClients::consumed, KAFKA, ARGOSY, RABBITMQ, SYSTEM_ARGOSY_BASELINE));
+                case END_TO_END ->
+                    measureEndToEnd(ComparisonWorkload.END_TO_END, ARGOSY, RABBITMQ, KAFKA, SYSTEM_ARGOSY_BASELINE);
+                case KAFKA_TOOLS -> {
+                    measureProducerTool(
+                            ComparisonWorkload.PRODUCER_TOOL,
+                            candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));
+                    measureConsumerTool();
+                }
+                case FSYNC -> measureOnNewTopic(ComparisonWorkload.THROUGHPUT_FSYNC, fsyncCandidates());
+                case KAFKA_TOOLS_FSYNC ->
+                    measureProducerTool(ComparisonWorkload.PRODUCER_TOOL_FSYNC, fsyncCandidates());
+                case REMOTING -> measureSingleSends();
+                case CONSUME_REMOTING ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.CONSUME_REMOTING,
+                            candidates(
+                                    name -> ComparisonClients.consumed(ROCKETMQ),
+                                    ARGOSY,
+                                    ROCKETMQ,
+                                    SYSTEM_ARGOSY_BASELINE));
+                case CONSUME_GRPC ->
+                    measureOnNewTopic(
+                            ComparisonWorkload.CONSUME_GRPC,
+                            candidates(
+                                    name -> ComparisonClients.consumed(ComparisonClients.GRPC),
+                                    ARGOSY,
+                                    ROCKETMQ_PROXY,
+                                    SYSTEM_ARGOSY_BASELINE));
+                case QUEUES -> measureManyQueues();
+                case LEADER_KILL -> measureFailover();
+                case FIFO_PAUSE -> measureFifoFailover();
+                case DELAY -> measureWithReplicaDelay();
+            }
+        }
+        stopAllExcept(ComparisonWorkload.DISK, List.of());
+    }
+
+    /** Returns a candidate with a full warm-up for each of the named systems that takes part in this comparison. */
+    private List<Candidate> candidates(Function<String, Workload> workload, String... names) {
+        return Stream.of(names)
+                .filter(systems::containsKey)
+                .map(name -> new Candidate(name, system(name), workload.apply(name), fullWarmUp(name)))
+                .toList();
+    }
+
+    private static WarmUpPolicy fullWarmUp(String name) {
+        return switch (name) {
+            case KAFKA, KAFKA_FSYNC -> WarmUpPolicy.ofSeconds(180, 220);
+            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.ofSeconds(130, 160);
+            // Erlang compiles code when it loads it.
+            case RABBITMQ -> SHORT_WARM_UP;
+            default -> WarmUpPolicy.ofSeconds(80, 120);
+        };
+    }
+
+    /** Returns the workload of batched 1 KiB messages, which is also the first warm-up for other send workloads. */
+    private static Workload batched(String name) {
+        return ComparisonClients.batched(name, "batched", 64);
+    }
+
+    private Candidate candidateWithBatchedWorkload(String name) {
+        return new Candidate(name, system(name), batched(name), fullWarmUp(name));
+    }
+
+    private void measureLargeBatchedSends() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_1K;
+        runInterleaved(
+                row,
+                candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE),
+                (candidate, round) -> warmUpAndMeasureProducing(row, candidate, round, 10));
+        // Between the rounds, these writes would always precede the same system.
+        for (int round = 1; round <= settings.rounds; round++) {
+            measureDisk(round);
+        }
+    }
+
+    private void measureSmallBatchedSends() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_100;
+        runInterleaved(
+                row,
+                candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE),
+                (candidate, round) -> {
+                    warmUp(row, candidate);
+                    warmUpAndMeasureProducing(
+                            row, candidate.with(candidate.workload.withBodyBytes(100), SHORT_WARM_UP), round, 8);
+                });
+    }
+
+    /** Measures each candidate's workload. Deletes the topics before and after it, to limit the disk space. */
+    private void measureOnNewTopic(ComparisonWorkload row, List<Candidate> candidates)
+            throws IOException, InterruptedException {
+        runInterleaved(row, candidates, (candidate, round) -> {
+            if (round == 0 && candidate.name.equals(KAFKA)) {
+                candidate.system.run(LoadWorkerRequest.deleteTopic(batched(KAFKA)));
+            }
+            warmUpAndMeasureProducing(row, candidate, round, 8);
+            deleteTopicAfterLastRound(candidate, round);
+        });
+    }
+
+    private void deleteTopicAfterLastRound(Candidate candidate, int round) throws IOException, InterruptedException {
+        if (round == settings.rounds) {
+            candidate.system.run(LoadWorkerRequest.deleteTopic(candidate.workload));
+            candidate.system.awaitIdle();
+        }
+    }
+
+    private List<Candidate> fsyncCandidates() {
+        return candidates(name -> ComparisonClients.batched(name, "fsync", 3), ARGOSY, KAFKA_FSYNC);
+    }
+
+    /** @param servers their workloads only warm up the servers, unless an earlier part has already run them */
+    private void measureProducerTool(ComparisonWorkload row, List<Candidate> servers)
+            throws IOException, InterruptedException {
+        Workload workload = ComparisonClients.kafkaTools(row.referenceSystem() + "-tool");
+        runInterleaved(row, servers, (server, round) -> {
+            warmUp(row, server);
+            server.system.run(LoadWorkerRequest.deleteTopic(server.workload));
+            Candidate tool = server.with(workload, WarmUpPolicy.ofSeconds(40, 60));
+            warmUpAndMeasureProducing(row, tool, round, 8);
+            deleteTopicAfterLastRound(tool, round);
+        });
+    }
+
+    private void measureConsumerTool() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.CONSUMER_TOOL;
+        Workload backlog = ComparisonClients.kafkaTools("tool-backlog");
+        runInterleaved(row, candidates(name -> backlog, ARGOSY, KAFKA), (candidate, round) -> {
+            if (round == 0) {
+                candidate.system.run(
+                        LoadWorkerRequest.fillBacklog(backlog, (long) (TOOL_BACKLOG_MESSAGES * settings.scaleFactor)));
+            }
+            double reads = round > 0 ? 1 : TOOL_WARM_UP_READS * settings.scaleFactor * settings.warmUpFactor;
+            for (int i = 0; i < reads; i++) {
+                measure(row, candidate, round, LoadWorkerRequest.drainBacklog(backlog));
+            }
+            deleteTopicAfterLastRound(candidate, round);
+        });
+    }
+
+    private void measureEndToEnd(ComparisonWorkload row, String... names) throws IOException, InterruptedException {
+        runInterleaved(row, candidates(ComparisonClients::lowRate, names), (candidate, round) -> {
+            // At the measured rate, the JIT compiler would need many minutes.
+            warmUp(row, candidate.with(candidate.workload.withRate(2000), candidate.warmUp));
+            warmUpAndMeasureProducing(row, candidate.with(candidate.workload, SHORT_WARM_UP), round, 8);
+            deleteTopicAfterLastRound(candidate, round);
+        });
+    }
+
+    private void measureWithReplicaDelay() throws IOException, InterruptedException {
+        stopAllExcept(ComparisonWorkload.DELAYED_THROUGHPUT, List.of());
+        Closeable delay;
+        try {
+            delay = replicaDelay.start();
+        } catch (IOException e) {
+            recordFailure(ComparisonWorkload.DELAYED_THROUGHPUT, ARGOSY, 0, e);
+            return;
+        }
+        try (delay) {
+            measureOnNewTopic(
+                    ComparisonWorkload.DELAYED_THROUGHPUT, candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));
+            measureOnNewTopic(
+                    ComparisonWorkload.DELAYED_CONSUME, candidates(ComparisonClients::consumed, ARGOSY, KAFKA));
+            measureEndToEnd(ComparisonWorkload.DELAYED_END_TO_END, ARGOSY, RABBITMQ);
+        }
+    }
+
+    private void measureFailover() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.FAILOVER;
+        stopAllExcept(row, List.of());
+        runInterleaved(
+                row,
+                candidates(ComparisonClients::lowRate, ARGOSY, KAFKA, RABBITMQ, ROCKETMQ),
+                (candidate, round) -> killLeader(row, List.of(candidate), round, 10));
+    }
+
+    private void measureFifoFailover() throws IOException, InterruptedException {
+        ComparisonWorkload row = ComparisonWorkload.FIFO_FAILOVER;
+        List<Candidate> clients = List.of(
+                new Candidate(ARGOSY, system(ARGOSY), ComparisonClients.fifo(ARGOSY), SHORT_WARM_UP),
+                new Candidate(
+                        ARGOSY_GRPC_CLIENT,
+                        system(ARGOSY),
+                        ComparisonClients.fifo(ComparisonClients.GRPC),
+                        SHORT_WARM_UP),
+                new Candidate(ARGOSY_REMOTING_CLIENT, system(ARGOSY), ComparisonClients.fifo(ROCKETMQ), SHORT_WARM_UP));
+        stopAllExcept(row, List.of());
+        runInterleaved(row, clients.subList(0, 1), (first, round) -> killLeader(row, clients, round, 1));
+    }
+
+    /** Kills the leader of one system while all given clients use it, and restarts it once they have recovered. */
+    private void killLeader(ComparisonWorkload row, List<Candidate> clients, int round, double catchUpSeconds)
+            throws IOException, InterruptedException {
+        for (Candidate client : clients) {
+            warmUp(row, client.with(client.workload, SHORT_WARM_UP));
+        }
+        if (round == 0) {
+            return;
+        }
+        for (Candidate client : clients) {
+            client.run(Action.START_LOAD, 0);
+        }
+        try {
+            clients.get(0).run(Action.KILL_LEADER, 0);
+            for (Candidate client : clients) {
+                try {
+                    var pauses = client.run(Action.FINISH_LOAD, ConsumingSender.TIMEOUT_SECONDS);
+                    recorder.record(Kind.ROUND, row, client.name, round, pauses, Map.of());
+                } catch (IOException e) {
+                    recordFailure(row, client.name, round, e);
+                }
+            }
+        } finally {
+            clients.get(0).run(Action.RESTART_NODE, scaledSeconds(catchUpSeconds));
+        }
+    }
+
+    private void measureLatency() throws IOException, InterruptedException {
+        List<Candidate> candidates = new ArrayList<>();
+        // Kafka runs first, so that the large topic from its throughput test is deleted early. That frees disk space
+        // for BASELINE, the second Argosy version that this one is compared with.
+        for (String name : List.of(KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE)) {
+            if (systems.containsKey(name)) {
+                // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
+                // without lingering.
+                Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
+                Workload paced =
+                        Workload.of(batched(name).driver(), options, "paced", 4).withRate(2000);
+                candidates.add(new Candidate(name, system(name), paced, SHORT_WARM_UP));
+            }
+        }
+        runInterleaved(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
+            Candidate batched = candidateWithBatchedWorkload(candidate.name);
+            warmUp(ComparisonWorkload.LATENCY, batched);
+            if (round == 0) {
+                candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
+                candidate.system.awaitIdle();
+            }
+            warmUpAndMeasureProducing(ComparisonWorkload.LATENCY, candidate, round, 6);
+            Workload backlog = Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4);
+            measureDrain(candidate, backlog, round);
+        });
+    }
+
+    /**
+     * Writes a backlog and measures how fast it is read, then measures send latency while it is read again. Each round
+     * writes a new backlog, so that its first read cannot benefit from data that an earlier read cached.
+     */
+    private void measureDrain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
+        ComparedSystem system = paced.system;
+        system.run(LoadWorkerRequest.fillBacklog(backlog, (long) (BACKLOG_MESSAGES * settings.scaleFactor)));
+        system.awaitIdle();
+        measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drainBacklog(backlog));
+        var request = LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5));
+        measure(ComparisonWorkload.LATENCY_DURING_DRAIN, paced, round, request);
+        system.run(LoadWorkerRequest.deleteTopic(backlog));
+        system.awaitIdle();
+    }
+
+    private void measureSingleSends() throws IOException, InterruptedException {
+        Workload single =
+                Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
+        runInterleaved(
+                ComparisonWorkload.SINGLE_SENDS,
+                candidates(name -> single, ARGOSY, ROCKETMQ),
+                (candidate, round) -> warmUpAndMeasureProducing(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
+    }
+
+    private void measureManyQueues() throws IOException, InterruptedException {
+        Workload many = ComparisonClients.batched(ARGOSY, "many", 50_000).toEveryQueue();
+        Workload few = ComparisonClients.batched(ARGOSY, "few", 8).toEveryQueue();
+        List<Candidate> candidates = new ArrayList<>(candidates(name -> many, ARGOSY, SYSTEM_ARGOSY_BASELINE));
+        candidates.replaceAll(candidate -> candidate.with(many, WarmUpPolicy.ofSeconds(30, 45)));
+        candidates.add(new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15)));
+        runInterleaved(ComparisonWorkload.MANY_QUEUES, candidates, (candidate, round) -> {
+            warmUp(ComparisonWorkload.MANY_QUEUES, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
+            warmUpAndMeasureProducing(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
+        });
+    }
+
+    /** Runs the task for each candidate in turn, in every round. Round 0 is the warm-up and has no results. */
+    private void runInterleaved(ComparisonWorkload row, List<Candidate> candidates, Task task)
+            throws IOException, InterruptedException {
+        stopAllExcept(row, candidates);
+        Map<String, Integer> failures = new HashMap<>();
+        for (int round = 0; round <= settings.rounds; round++) {
+            for (Candidate candidate : candidates) {
+                if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
+                    continue;
+                }
+                try {
+                    task.run(candidate, round);
+                } catch (InterruptedException e) {
+                    throw e;
+                } catch (Exception e) {
+                    recordFailure(row, candidate.name, round, e);
+                    failures.merge(candidate.name, 1, Integer::sum);
+                }
+            }
+        }
+        // A system that failed repeatedly may be broken, so the next workload starts a new cluster.
+        for (Candidate candidate : candidates) {
+            if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
+                stop(row, candidate.name.equals(SYSTEM_ARGOSY_FEW_QUEUES) ? ARGOSY : candidate.name);
+            }
+        }
+    }
+
+    private void warmUpAndMeasureProducing(ComparisonWorkload row, Candidate candidate, int round, double seconds)
+            throws IOException, InterruptedException {
+        warmUp(row, candidate);
+        if (round > 0) {
+            double leadIn = candidate.workload.ratePerSecond() > 0 ? 1 : 2;
+            var request = LoadWorkerRequest.produce(candidate.workload, scaledSeconds(leadIn), scaledSeconds(seconds));
+            measure(row, candidate, round, request);
+        }
+    }
+
+    private void measure(ComparisonWorkload row, Candidate candidate, int round, LoadWorkerRequest request)
+            throws IOException, InterruptedException {
+        Map<String, Double> metrics = new HashMap<>(candidate.system.run(request));
+        double deferredSeconds = candidate.system.awaitIdle();
+        metrics.put(
+                ComparisonMetricNames.SERVER_CPU_AFTER_RUN,
+                deferredSeconds * 1e6 / Objects.requireNonNull(metrics.get(ComparisonMetricNames.MESSAGES)));
+        if (round > 0) {
+            recorder.record(Kind.ROUND, row, candidate.name, round, metrics, Map.of());
+        }
+    }
+
+    /**
+     * Warms up a broker system with a workload, until the CPU time per message stops falling or a time limit is
+     * reached. Does nothing if the running processes were already warmed up with that workload.
+     */
+    private void warmUp(ComparisonWorkload row, Candidate candidate) throws IOException, InterruptedException {
+        if (candidate.system.isWarmedUpFor(candidate.workload)) {
+            return;
+        }
+        candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
+        WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scaleFactor * settings.warmUpFactor);
+        LoadWorkerRequest step =
+                LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS)));
+        List<Double> cpu = new ArrayList<>();
+        while (!warmUp.isFinished(cpu)) {
+            cpu.add(Objects.requireNonNull(
+                    candidate.system.run(step).get(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE)));
+        }
+        candidate.system.awaitIdle();
+        candidate.system.markWarmedUpFor(candidate.workload);
+        double seconds = cpu.size() * step.seconds();
+        double stable = WarmUpPolicy.isStable(cpu) ? 1 : 0;
+        var metrics = Map.of(ComparisonMetricNames.SECONDS, seconds, ComparisonMetricNames.WARM_UP_STABLE, stable);
+        cpu.replaceAll(each -> Math.round(each * 100) / 100.0);
+        var details = Map.of(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE, cpu.toString());
+        recorder.record(Kind.WARM_UP, row, candidate.name, 0, metrics, details);
+    }
+
+    private void measureDisk(int round) throws IOException {
+        try {
+            Map<String, Double> metrics = Map.of(ComparisonMetricNames.DISK_RATE, diskMegabytesPerSecond.call());
+            recorder.record(Kind.ROUND, ComparisonWorkload.DISK, MACHINE, round, metrics, Map.of());
+        } catch (Exception e) {
+            recordFailure(ComparisonWorkload.DISK, MACHINE, round, e);
+        }
+    }
+
+    /** Frees memory and disk space, and the ports that the variants of one system share. */
+    private void stopAllExcept(ComparisonWorkload row, List<Candidate> needed)
+            throws IOException, InterruptedException {
+        for (String name : systems.keySet()) {
+            if (needed.stream().noneMatch(candidate -> candidate.name.equals(name))) {
+                stop(row, name);
+            }
+        }
+    }
+
+    private void stop(ComparisonWorkload row, String name) throws IOException, InterruptedException {
+        try {
+            system(name).stop();
+        } catch (IOException e) {
+            recordFailure(row, name, 0, e);
+        }
+    }
+
+    private void recordFailure(ComparisonWorkload row, String name, int round, Exception failure) throws IOException {
+        recorder.record(Kind.FAILURE, row, name, round, Map.of(), Map.of("reason", failure.toString()));
+    }
+
+    private ComparedSystem system(String name) {
+        return Objects.requireNonNull(systems.get(name), name);
+    }
+
+    private double scaledSeconds(double seconds) {
+        return seconds * settings.scaleFactor;
+    }
+}

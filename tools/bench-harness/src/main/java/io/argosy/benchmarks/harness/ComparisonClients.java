@@ -1,0 +1,97 @@
+package io.argosy.benchmarks.harness;
+
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.RABBITMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
+
+import java.util.Map;
+
+/**
+ * The client settings of the published comparison, by the system names in {@link ComparisonResultLine}. The benchmark
+ * documentation describes them, so update it together with this class.
+ */
+final class ComparisonClients {
+
+    /** The driver of the RocketMQ gRPC client. */
+    static final String GRPC = "official";
+
+    private static final int LOW_RATE = 200;
+
+    private ComparisonClients() {}
+
+    static Workload batched(String system, String topic, int queues) {
+        return switch (system) {
+            case KAFKA ->
+                Workload.of(
+                        KAFKA,
+                        Map.of(
+                                "lingerMillis",
+                                "20",
+                                "batchBytes",
+                                "262144",
+                                "assign",
+                                "true",
+                                "receiveBufferBytes",
+                                "-1"),
+                        topic,
+                        queues);
+            case KAFKA_FSYNC ->
+                Workload.of(
+                        KAFKA,
+                        Map.of("lingerMillis", "20", "batchBytes", "1000000", "sendBufferBytes", "-1"),
+                        topic,
+                        queues);
+            default -> Workload.of(ARGOSY, Map.of("lingerMillis", "5"), topic, queues);
+        };
+    }
+
+    /** Runs Kafka's performance tools, with the same settings for every system. */
+    static Workload kafkaTools(String topic) {
+        return Workload.of(KAFKA, Map.of("tools", "true", "lingerMillis", "20", "batchBytes", "262144"), topic, 64);
+    }
+
+    /** Sends, consumes and acknowledges at maximum speed, with a system's own client or {@link #GRPC}. */
+    static Workload consumed(String client) {
+        return switch (client) {
+            case KAFKA ->
+                Workload.of(
+                        KAFKA,
+                        Map.of(
+                                "consumer",
+                                "push",
+                                "lingerMillis",
+                                "20",
+                                "batchBytes",
+                                "262144",
+                                "pollRecords",
+                                "5000",
+                                "receiveBufferBytes",
+                                "-1"),
+                        "consumed",
+                        8);
+            case RABBITMQ ->
+                Workload.of(RABBITMQ, Map.of("consumer", "push", "ackMessages", "100"), "consumed", 1)
+                        .withConcurrency(1, 1024);
+            case ROCKETMQ, GRPC ->
+                Workload.of(client, Map.of("consumer", "push"), "consumed", 8).withConcurrency(1, 1024);
+            default -> Workload.of(ARGOSY, Map.of("consumer", "push", "lingerMillis", "5"), "consumed", 8);
+        };
+    }
+
+    /** Sends to one queue at a low rate, and consumes. Argosy's producer has its default linger. */
+    static Workload lowRate(String client) {
+        Workload workload = switch (client) {
+            case KAFKA -> Workload.of(KAFKA, Map.of("consumer", "push", "lingerMillis", "0"), "low-rate", 1);
+            case RABBITMQ, ROCKETMQ -> Workload.of(client, Map.of("consumer", "push"), "low-rate", 1);
+            default -> Workload.of(ARGOSY, Map.of("consumer", "push", "lingerMillis", "1"), "low-rate", 1);
+        };
+        return workload.withRate(LOW_RATE);
+    }
+
+    static Workload fifo(String driver) {
+        return Workload.of(driver, Map.of("consumer", "push", "kind", "fifo", "messageGroups", "8"), "fifo", 8)
+                .withRate(40);
+    }
+}

@@ -1,0 +1,119 @@
+package io.argosy.benchmarks.harness;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.benchmarks.BenchmarkResultFiles;
+import io.argosy.benchmarks.MedianAndRange;
+import io.argosy.benchmarks.harness.ComparisonResultLine.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The lines of a comparison's result file, in the order in which they were written. */
+record ComparisonResults(List<ComparisonResultLine> lines) {
+
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+
+    ComparisonResults {
+        lines = List.copyOf(lines);
+    }
+
+    /** Reads a result file, and returns no results if the file is missing. */
+    static ComparisonResults read(Path file) throws IOException {
+        List<ComparisonResultLine> lines = new ArrayList<>();
+        if (Files.exists(file)) {
+            for (String line : Files.readAllLines(file)) {
+                lines.add(MAPPER.readValue(line, ComparisonResultLine.class));
+            }
+        }
+        return new ComparisonResults(lines);
+    }
+
+    static void append(Path file, ComparisonResultLine line) throws IOException {
+        BenchmarkResultFiles.append(file, MAPPER.valueToTree(line));
+    }
+
+    void write(Path file) throws IOException {
+        Files.deleteIfExists(file);
+        for (ComparisonResultLine line : lines) {
+            append(file, line);
+        }
+    }
+
+    /**
+     * Returns only the results of the most recently measured Git commit. A workload may have been benchmarked several
+     * times for that commit. In that case, the run that completed the most measurement rounds is kept, or the latest
+     * run in a tie. The measured values never influence this choice.
+     */
+    ComparisonResults forLatestCommit() {
+        List<ComparisonResultLine> ofCommit = lines.stream()
+                .filter(line -> line.commit().equals(lines.get(lines.size() - 1).commit()))
+                .toList();
+        List<ComparisonResultLine> kept = new ArrayList<>();
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
+            Map<String, List<ComparisonResultLine>> invocations = new LinkedHashMap<>();
+            ofCommit.stream()
+                    .filter(line -> line.row() == row)
+                    .forEach(line -> invocations
+                            .computeIfAbsent(line.started(), started -> new ArrayList<>())
+                            .add(line));
+            invocations.values().stream()
+                    .reduce((earlier, later) -> roundCount(later) >= roundCount(earlier) ? later : earlier)
+                    .ifPresent(kept::addAll);
+        }
+        return new ComparisonResults(kept);
+    }
+
+    private static long roundCount(List<ComparisonResultLine> lines) {
+        return lines.stream()
+                .filter(line ->
+                        line.kind() == Kind.ROUND && !line.system().equals(ComparisonResultLine.SYSTEM_ARGOSY_BASELINE))
+                .count();
+    }
+
+    /**
+     * Returns the results that may be published. Omits the results of the baseline (another Argosy checkout). Also
+     * omits the reasons for failures, because they can contain local paths.
+     */
+    ComparisonResults forPublication() {
+        return new ComparisonResults(lines.stream()
+                .filter(line -> !line.system().equals(ComparisonResultLine.SYSTEM_ARGOSY_BASELINE))
+                .map(line -> line.kind() != Kind.FAILURE
+                        ? line
+                        : new ComparisonResultLine(
+                                line.kind(),
+                                line.commit(),
+                                line.started(),
+                                line.row(),
+                                line.system(),
+                                line.round(),
+                                Map.of(),
+                                Map.of()))
+                .toList());
+    }
+
+    Optional<ComparisonResultLine> machineDescription() {
+        return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
+    }
+
+    List<ComparisonResultLine> linesMatching(Kind kind, ComparisonWorkload row, String system) {
+        return lines.stream()
+                .filter(line -> line.kind() == kind
+                        && line.row() == row
+                        && line.system().equals(system))
+                .toList();
+    }
+
+    /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
+    Optional<MedianAndRange> medianAndRange(ComparisonWorkload row, String system, String metric) {
+        List<Double> values = new ArrayList<>();
+        for (ComparisonResultLine round : linesMatching(Kind.ROUND, row, system)) {
+            Optional.ofNullable(round.figures().get(metric)).ifPresent(values::add);
+        }
+        return values.isEmpty() ? Optional.empty() : Optional.of(MedianAndRange.of(values));
+    }
+}

@@ -1,0 +1,115 @@
+package io.argosy.benchmarks.harness;
+
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.CLIENT_CPU;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.DELIVERY_PAUSE;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.DRAIN_RATE;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.DUPLICATES;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.EXTERNAL_CPU;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.FAILURES;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.IO_WAIT;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.LATENCY_MAX;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.MESSAGES_PER_SECOND;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.P50;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.P99;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.SEND_PAUSE;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.SERVER_CPU_AFTER_RUN;
+import static io.argosy.benchmarks.harness.ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE;
+
+import java.util.List;
+
+/** The workloads that a {@link BrokerComparisonRunner} measures, in the order in which the documentation shows them. */
+enum ComparisonWorkload {
+    CONSUME(ComparisonResultLine.KAFKA),
+    CONSUME_GRPC(ComparisonResultLine.ROCKETMQ_PROXY),
+    CONSUME_REMOTING(ComparisonResultLine.ROCKETMQ),
+    END_TO_END(ComparisonResultLine.RABBITMQ),
+    THROUGHPUT_1K(ComparisonResultLine.KAFKA),
+    THROUGHPUT_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
+    THROUGHPUT_100(ComparisonResultLine.KAFKA),
+    MANY_QUEUES(ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES),
+    SINGLE_SENDS(ComparisonResultLine.ROCKETMQ),
+    LATENCY(ComparisonResultLine.KAFKA),
+    DRAIN(ComparisonResultLine.KAFKA),
+    LATENCY_DURING_DRAIN(ComparisonResultLine.KAFKA),
+    PRODUCER_TOOL(ComparisonResultLine.KAFKA),
+    PRODUCER_TOOL_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
+    CONSUMER_TOOL(ComparisonResultLine.KAFKA),
+    FAILOVER(ComparisonResultLine.KAFKA),
+    FIFO_FAILOVER(ComparisonResultLine.ARGOSY_GRPC_CLIENT),
+    DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
+    DELAYED_CONSUME(ComparisonResultLine.KAFKA),
+    DELAYED_END_TO_END(ComparisonResultLine.RABBITMQ),
+    /** The disk's maximum write throughput, which is reported without a comparison. */
+    DISK(ComparisonResultLine.MACHINE);
+
+    private final String reference;
+
+    ComparisonWorkload(String referenceSystem) {
+        this.reference = referenceSystem;
+    }
+
+    /** Returns the main system that Argosy is compared with. */
+    String referenceSystem() {
+        return reference;
+    }
+
+    /** Returns the metrics that the summary table shows. */
+    List<String> summaryMetrics() {
+        return switch (this) {
+            case THROUGHPUT_1K,
+                    THROUGHPUT_100,
+                    MANY_QUEUES,
+                    SINGLE_SENDS,
+                    THROUGHPUT_FSYNC,
+                    DELAYED_THROUGHPUT,
+                    CONSUME,
+                    CONSUME_GRPC,
+                    CONSUME_REMOTING,
+                    DELAYED_CONSUME,
+                    PRODUCER_TOOL,
+                    PRODUCER_TOOL_FSYNC,
+                    CONSUMER_TOOL -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
+            case LATENCY -> List.of(P99);
+            case LATENCY_DURING_DRAIN -> List.of(P99, DRAIN_RATE);
+            case DRAIN -> List.of(MESSAGES_PER_SECOND);
+            case END_TO_END, DELAYED_END_TO_END -> List.of(P50, P99);
+            case FAILOVER -> List.of(SEND_PAUSE, DELIVERY_PAUSE);
+            case FIFO_FAILOVER -> List.of(LATENCY_MAX);
+            case DISK -> List.of();
+        };
+    }
+
+    /** Returns the metrics in this workload's table of rounds. */
+    List<String> columns() {
+        return switch (this) {
+            case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS, THROUGHPUT_FSYNC, DELAYED_THROUGHPUT ->
+                List.of(
+                        MESSAGES_PER_SECOND,
+                        TOTAL_CPU_PER_MESSAGE,
+                        CLIENT_CPU,
+                        SERVER_CPU_AFTER_RUN,
+                        FAILURES,
+                        IO_WAIT,
+                        EXTERNAL_CPU);
+            case LATENCY ->
+                List.of(P99, P50, MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, FAILURES, IO_WAIT, EXTERNAL_CPU);
+            case DRAIN, PRODUCER_TOOL, PRODUCER_TOOL_FSYNC, CONSUMER_TOOL ->
+                List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
+            case LATENCY_DURING_DRAIN ->
+                List.of(P99, P50, MESSAGES_PER_SECOND, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);
+            case CONSUME, CONSUME_GRPC, CONSUME_REMOTING, DELAYED_CONSUME ->
+                List.of(
+                        MESSAGES_PER_SECOND,
+                        TOTAL_CPU_PER_MESSAGE,
+                        CLIENT_CPU,
+                        DUPLICATES,
+                        FAILURES,
+                        IO_WAIT,
+                        EXTERNAL_CPU);
+            case END_TO_END, DELAYED_END_TO_END ->
+                List.of(P50, P99, TOTAL_CPU_PER_MESSAGE, DUPLICATES, FAILURES, IO_WAIT, EXTERNAL_CPU);
+            case FAILOVER, FIFO_FAILOVER -> List.of(SEND_PAUSE, DELIVERY_PAUSE, LATENCY_MAX, DUPLICATES, FAILURES);
+            case DISK -> List.of(ComparisonMetricNames.DISK_RATE);
+        };
+    }
+}

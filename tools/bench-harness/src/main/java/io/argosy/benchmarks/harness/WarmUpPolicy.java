@@ -1,0 +1,48 @@
+package io.argosy.benchmarks.harness;
+
+import io.argosy.benchmarks.MedianAndRange;
+import java.util.List;
+
+/**
+ * Decides when a warm-up ends. A warm-up consists of steps of equal length, and ends when the CPU time per message
+ * stops falling from step to step.
+ *
+ * @param stepsMin the minimum number of steps, because the CPU time can stay level for a while before the JIT compiler
+ *     lowers it again
+ * @param stepsMax the maximum number of steps, which bounds the duration of the benchmark
+ */
+record WarmUpPolicy(int stepsMin, int stepsMax) {
+
+    static final int STEP_SECONDS = 5;
+
+    private static final double STABLE_CPU_DECREASE_MAX = 0.03;
+
+    static WarmUpPolicy ofSeconds(int min, int max) {
+        return new WarmUpPolicy(min / STEP_SECONDS, max / STEP_SECONDS);
+    }
+
+    WarmUpPolicy scaled(double factor) {
+        return new WarmUpPolicy((int) Math.ceil(stepsMin * factor), (int) Math.ceil(stepsMax * factor));
+    }
+
+    boolean isFinished(List<Double> cpuPerMessage) {
+        return cpuPerMessage.size() >= stepsMax || (cpuPerMessage.size() >= stepsMin && isStable(cpuPerMessage));
+    }
+
+    /**
+     * Returns whether the CPU time per message has stopped falling. Splits the warm-up steps into quarters, and
+     * compares the medians of the last two. A drop of at most 3% counts as stable.
+     */
+    static boolean isStable(List<Double> cpuPerMessage) {
+        int steps = cpuPerMessage.size();
+        if (steps < 2) {
+            return false;
+        }
+        int quarter = Math.max(1, steps / 4);
+        double last =
+                MedianAndRange.of(cpuPerMessage.subList(steps - quarter, steps)).median();
+        double before = MedianAndRange.of(cpuPerMessage.subList(steps - 2 * quarter, steps - quarter))
+                .median();
+        return last >= before * (1 - STABLE_CPU_DECREASE_MAX);
+    }
+}

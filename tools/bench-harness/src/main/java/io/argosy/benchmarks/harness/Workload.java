@@ -1,0 +1,74 @@
+package io.argosy.benchmarks.harness;
+
+import io.argosy.benchmarks.Driver;
+import io.argosy.benchmarks.LoadGenerator;
+import io.argosy.benchmarks.SendTargetSelector;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The messages that a {@link LoadWorker} sends, and the client that sends them.
+ *
+ * @param driver name of the client's {@link Driver.Provider}
+ * @param options driver options
+ * @param everyQueue true to send to all queues in round-robin order, false to let the client choose
+ * @param ratePerSecond 0 to send at maximum speed
+ * @param inFlight maximum number of unacknowledged messages; 0 leaves the limit to the client
+ */
+record Workload(
+        String driver,
+        Map<String, String> options,
+        String topic,
+        int queues,
+        boolean everyQueue,
+        int bodyBytes,
+        int ratePerSecond,
+        int threads,
+        int inFlight) {
+
+    private static final int KIB = 1024;
+
+    Workload {
+        options = Map.copyOf(options);
+    }
+
+    /** Returns a workload in which one thread sends 1 KiB messages at full speed, to queues the client chooses. */
+    static Workload of(String driver, Map<String, String> options, String topic, int queues) {
+        return new Workload(driver, options, topic, queues, false, KIB, 0, 1, 0);
+    }
+
+    Workload withTopic(String name) {
+        return new Workload(driver, options, name, queues, everyQueue, bodyBytes, ratePerSecond, threads, inFlight);
+    }
+
+    Workload withBodyBytes(int bytes) {
+        return new Workload(driver, options, topic, queues, everyQueue, bytes, ratePerSecond, threads, inFlight);
+    }
+
+    Workload withRate(int perSecond) {
+        return new Workload(driver, options, topic, queues, everyQueue, bodyBytes, perSecond, threads, inFlight);
+    }
+
+    Workload withConcurrency(int senders, int messages) {
+        return new Workload(driver, options, topic, queues, everyQueue, bodyBytes, ratePerSecond, senders, messages);
+    }
+
+    Workload toEveryQueue() {
+        return new Workload(driver, options, topic, queues, true, bodyBytes, ratePerSecond, threads, inFlight);
+    }
+
+    /** Returns whether a consumer receives and acknowledges the messages while they are being sent. */
+    boolean hasConsumer() {
+        return options.containsKey("consumer");
+    }
+
+    /** Returns whether {@link Driver.Tools} replace the load generator in measurements. */
+    boolean usesTools() {
+        return options.containsKey("tools");
+    }
+
+    LoadGenerator.LoadProfile profile() {
+        SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
+        return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, hasConsumer(), 0);
+    }
+}

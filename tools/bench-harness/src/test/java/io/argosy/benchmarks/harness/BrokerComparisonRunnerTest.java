@@ -1,0 +1,300 @@
+package io.argosy.benchmarks.harness;
+
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.ROCKETMQ;
+import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_BASELINE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.benchmarks.BenchCommand;
+import io.argosy.benchmarks.CommandWorkload;
+import io.argosy.benchmarks.harness.BrokerComparisonRunner.Part;
+import io.argosy.benchmarks.harness.ComparisonResultLine.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class BrokerComparisonRunnerTest {
+
+    private static final CommandLine BENCH =
+            new CommandLine(new BenchCommand()).setCaseInsensitiveEnumValuesAllowed(true);
+
+    @TempDir
+    Path directory;
+
+    private final List<String> recordedSteps = new ArrayList<>();
+    private final FakeSystem kafka = new FakeSystem();
+    private final FakeSystem rocketmq = new FakeSystem();
+    private final List<ComparisonResultLine> lines = new ArrayList<>();
+
+    @Test
+    void everyWorkloadRunsFiveRoundsOnBothSystems() throws Exception {
+        ComparisonResults results = run(Part.values());
+
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
+            assertThat(results.linesMatching(Kind.ROUND, row, row.referenceSystem()))
+                    .as("%s", row)
+                    .hasSize(5);
+            assertThat(results.linesMatching(Kind.ROUND, row, ARGOSY))
+                    .as("%s", row)
+                    .hasSize(row == ComparisonWorkload.DISK ? 0 : 5);
+        }
+        assertThat(lines)
+                .filteredOn(line -> line.kind() == Kind.ROUND && line.system().equals(SYSTEM_ARGOSY_BASELINE))
+                .extracting(ComparisonResultLine::row)
+                .containsOnly(
+                        ComparisonWorkload.THROUGHPUT_1K,
+                        ComparisonWorkload.THROUGHPUT_100,
+                        ComparisonWorkload.MANY_QUEUES,
+                        ComparisonWorkload.CONSUME,
+                        ComparisonWorkload.CONSUME_GRPC,
+                        ComparisonWorkload.CONSUME_REMOTING,
+                        ComparisonWorkload.END_TO_END,
+                        ComparisonWorkload.LATENCY,
+                        ComparisonWorkload.DRAIN,
+                        ComparisonWorkload.LATENCY_DURING_DRAIN);
+    }
+
+    @Test
+    void readmeShowsTwelveRowsOfAFullRun() throws Exception {
+        ComparisonTables tables = new ComparisonTables(run(Part.values()), DocumentationLanguage.ENGLISH);
+
+        assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
+                .hasSize(12)
+                .filteredOn(line -> line.contains("Performance"))
+                .hasSize(2);
+        assertThat(tables.allTables()).contains("| RabbitMQ | 5 |", "| Argosy, RocketMQ remoting client | 5 |");
+    }
+
+    @Test
+    void kafkaToolsReuseTheWarmServersOfEarlierParts() throws Exception {
+        ComparisonResults results = run(Part.values());
+
+        for (var row : List.of(ComparisonWorkload.PRODUCER_TOOL, ComparisonWorkload.PRODUCER_TOOL_FSYNC)) {
+            for (String system : List.of(ARGOSY, row.referenceSystem())) {
+                assertThat(results.linesMatching(Kind.WARM_UP, row, system))
+                        .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
+                        .containsExactly(40.0);
+            }
+        }
+    }
+
+    @Test
+    void allThreeClientsRunDuringEachLeaderKill() throws Exception {
+        run(Part.FIFO_PAUSE);
+
+        assertThat(String.join(" ", recordedSteps))
+                .contains(("START_LOAD ".repeat(3) + "KILL_LEADER " + "FINISH_LOAD ".repeat(3) + "RESTART_NODE ")
+                        .repeat(5));
+    }
+
+    @Test
+    void runningClustersStopBeforeTheDelayStarts() throws Exception {
+        run(Part.DELAY, Part.CONSUME);
+
+        assertThat(recordedSteps).containsSequence("stop", "delay").containsSubsequence("delay", "PRODUCE", "no delay");
+    }
+
+    @Test
+    void bothSystemsWarmUpOnceAndThenAlternate() throws Exception {
+        run(Part.REMOTING);
+
+        assertThat(lines)
+                .extracting(line -> line.system() + " " + line.round())
+                .startsWith("argosy 0", "rocketmq 0", "argosy 1", "rocketmq 1", "argosy 2", "rocketmq 2")
+                .hasSize(12);
+        assertThat(kafka.requests).isZero();
+    }
+
+    @Test
+    void failingSystemDoesNotLoseTheOtherResults() throws Exception {
+        kafka.failing = true;
+
+        ComparisonResults results = run(Part.values());
+
+        assertThat(results.linesMatching(Kind.FAILURE, ComparisonWorkload.THROUGHPUT_1K, KAFKA))
+                .hasSize(2);
+        assertThat(results.linesMatching(Kind.ROUND, ComparisonWorkload.THROUGHPUT_1K, ARGOSY))
+                .hasSize(5);
+        assertThat(results.linesMatching(Kind.ROUND, ComparisonWorkload.DRAIN, ARGOSY))
+                .hasSize(5);
+        assertThat(results.linesMatching(Kind.ROUND, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
+                .hasSize(5);
+    }
+
+    @Test
+    void warmUpEndsWhenCpuPerMessageStabilizesOrAtTheMaximumLength() {
+        WarmUpPolicy warmUp = new WarmUpPolicy(4, 6);
+
+        assertThat(warmUp.isFinished(List.of(10.0, 10.0, 10.0))).isFalse();
+        assertThat(warmUp.isFinished(List.of(40.0, 30.0, 20.0, 10.0))).isFalse();
+        assertThat(warmUp.isFinished(List.of(40.0, 30.0, 20.0, 10.0, 9.9))).isTrue();
+        assertThat(warmUp.isFinished(List.of(60.0, 50.0, 40.0, 30.0, 20.0, 10.0)))
+                .isTrue();
+    }
+
+    @Test
+    void unpublishedWorkloadsShareOneWarmUpPerClusterAndRound() throws Exception {
+        runCommandWorkloads(2, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
+
+        assertThat(String.join(", ", recordedSteps))
+                .isEqualTo("warm-up, 1 argosy produce-1k-4, 1 argosy sync-1k, stop, "
+                        + "warm-up, 1 kafka produce-1k-4, 1 kafka sync-1k, stop, "
+                        + "warm-up, 2 argosy produce-1k-4, 2 argosy sync-1k, stop, "
+                        + "warm-up, 2 kafka produce-1k-4, 2 kafka sync-1k, stop");
+    }
+
+    @Test
+    void completedMeasurementsAreNotRepeated() throws Exception {
+        Files.writeString(Files.createDirectory(directory.resolve("results")).resolve("results.jsonl"), """
+                {"row":"produce-1k-4","contestant":"argosy","run":"1"}
+                {"row":"produce-1k-4","contestant":"kafka","run":"1"}
+                {"row":"sync-1k","contestant":"kafka","run":"1"}
+                """);
+
+        runCommandWorkloads(1, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
+
+        assertThat(recordedSteps).containsExactly("warm-up", "1 argosy sync-1k", "stop");
+    }
+
+    @Test
+    void workloadThatChangesAClusterPermanentlyGetsItsOwnCluster() throws Exception {
+        runCommandWorkloads(1, "--workloads failover,mixed,sync-1k --configurations argosy");
+
+        assertThat(String.join(", ", recordedSteps))
+                .isEqualTo("warm-up, 1 argosy sync-1k, stop, warm-up, 1 argosy failover, stop, 1 argosy mixed, stop");
+    }
+
+    @Test
+    void timeLimitShortensWarmUpAndMeasurementAlike() throws Exception {
+        runCommandWorkloads(1, "--workloads produce-1k-4 --configurations argosy,kafka --minutes 3");
+
+        // Two cluster starts of 55 s, and 10 s around each measurement, leave 50 of 180 s.
+        assertThat(kafka.lastCommand).containsSequence("--warm-up", "8", "--seconds", "16");
+    }
+
+    @Test
+    void failedCommandIsCountedAndLaterOnesStillRun() throws Exception {
+        kafka.failing = true;
+
+        assertThat(runCommandWorkloads(2, "--workloads idle --configurations argosy,kafka"))
+                .isEqualTo(2);
+        assertThat(recordedSteps).contains("2 argosy idle");
+    }
+
+    @Test
+    void everyUnpublishedWorkloadIsAValidCommand() throws Exception {
+        List<CommandWorkload> all = CommandWorkload.all();
+        String parts =
+                String.join(",", all.stream().map(CommandWorkload::suitePart).toList());
+        String configurations =
+                String.join(",", CommandWorkload.configurations().keySet());
+
+        runCommandWorkloads(1, "--workloads " + parts + " --configurations " + configurations);
+
+        assertThat(recordedSteps)
+                .filteredOn(step -> step.startsWith("1 "))
+                .doesNotHaveDuplicates()
+                .hasSameSizeAs(all);
+    }
+
+    private int runCommandWorkloads(int rounds, String options) throws Exception {
+        return CommandLine.populateCommand(new CommandWorkloadRunner(), options.split(" ", -1))
+                .run(
+                        workload -> workload.configuration().systemName().equals(KAFKA) ? kafka : new FakeSystem(),
+                        new BrokerComparisonRunner.Settings(rounds, 1, 1),
+                        directory,
+                        "a");
+    }
+
+    private ComparisonResults run(Part... parts) throws Exception {
+        new BrokerComparisonRunner(
+                        Map.of(
+                                ARGOSY,
+                                new FakeSystem(),
+                                SYSTEM_ARGOSY_BASELINE,
+                                new FakeSystem(),
+                                KAFKA,
+                                kafka,
+                                ROCKETMQ,
+                                rocketmq,
+                                ComparisonResultLine.KAFKA_FSYNC,
+                                new FakeSystem(),
+                                ComparisonResultLine.ROCKETMQ_PROXY,
+                                new FakeSystem(),
+                                ComparisonResultLine.RABBITMQ,
+                                new FakeSystem()),
+                        () -> 500.0,
+                        () -> {
+                            recordedSteps.add("delay");
+                            return () -> recordedSteps.add("no delay");
+                        },
+                        new BrokerComparisonRunner.Settings(5, 1, 1),
+                        (kind, row, system, round, figures, details) -> lines.add(
+                                new ComparisonResultLine(kind, "a", "1", row, system, round, figures, details)))
+                .run(List.of(parts));
+        return new ComparisonResults(lines);
+    }
+
+    private final class FakeSystem implements ComparedSystem {
+        private final Set<Workload> warmedWorkloads = new HashSet<>();
+        private boolean failing;
+        private int requests;
+        private List<String> lastCommand = List.of();
+
+        @Override
+        public void runCommand(List<String> arguments, Duration timeout) throws IOException {
+            if (failing) {
+                throw new IOException("the cluster did not start");
+            }
+            lastCommand = arguments;
+            Map<String, String> labels = BENCH.parseArgs(arguments.toArray(String[]::new))
+                    .subcommand()
+                    .matchedOptionValue("--label", Map.of());
+            recordedSteps.add(
+                    labels.isEmpty()
+                            ? "warm-up"
+                            : labels.get("run") + " " + labels.get("contestant") + " " + labels.get("row"));
+        }
+
+        @Override
+        public Map<String, Double> run(LoadWorkerRequest request) throws IOException {
+            requests++;
+            recordedSteps.add(request.action().name());
+            if (failing) {
+                throw new IOException("the cluster did not start");
+            }
+            return Map.of(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE, 10.0, ComparisonMetricNames.MESSAGES, 1000.0);
+        }
+
+        @Override
+        public double awaitIdle() {
+            return 0;
+        }
+
+        @Override
+        public boolean isWarmedUpFor(Workload workload) {
+            return warmedWorkloads.contains(workload);
+        }
+
+        @Override
+        public void markWarmedUpFor(Workload workload) {
+            warmedWorkloads.add(workload);
+        }
+
+        @Override
+        public void stop() {
+            warmedWorkloads.clear();
+            recordedSteps.add("stop");
+        }
+    }
+}
