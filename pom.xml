@@ -66,7 +66,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Of the JVM that runs tests. Most of them are over before the second compiler pays, and several such JVMs share two cores. -->
     <!-- Without that compiler, the default code cache is only 48 MiB. A few cluster tests use more than half of that. -->
-    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</argLine>
+    <argosy.compilers>-XX:TieredStopAtLevel=1</argosy.compilers>
+    <argLine>-XX:+UseSerialGC ${argosy.compilers} -XX:ReservedCodeCacheSize=240m</argLine>
     <!-- Flags that depend on the host: scripts/verify.sh sets them. -->
     <argosy.jvmFlags/>
     <!-- Test JVMs of one module that run at the same time: scripts/verify.sh raises this on large machines. -->

@@ -12,13 +12,15 @@ Usage: scripts/verify.sh [OPTION...] [MAVEN_OPTION...]
 Without options, builds everything and runs the tests that every change must pass.
 
   --lint                 run the linter and the format check instead of the tests
-  --long                 run all parts of the long run in turn, with fresh seeds (takes hours)
-  --long --part NAME     run one part of the long run (at most $part_minutes minutes)
+  --changed[=COMMIT]     test only the modules that the changes since COMMIT can affect (default: uncommitted changes)
+  --long                 run the long run: the long tests and those that grow, with fresh seeds, one part per core
+  --release              run the long run with its full counts, all test classes and all parts
+  --part NAME[,NAME...]  with --long or --release, run only these parts (each for at most $part_minutes or $release_part_minutes minutes)
   --list-parts           print the names of the parts; with --part NAME, print the test classes of that part
   --strict               fail if a test is skipped because this machine lacks a tool or a capability
   --no-setup             do not run scripts/setup-tests.sh; use the tools that are already there
   --no-build             test the build of the previous run
-  -Dargosy.firstSeed=N   start the simulations at seed N (default: 1; random in the long run)
+  -Dargosy.firstSeed=N   start the simulations and chaos runs at seed N (default: 1; random in the long run)
   -Dargosy.forks=N       use N test JVMs per module (default: one per two cores, at most 4)
 
 Logs are written to target/verify, and the output of each test class to MODULE/target/*-reports.
@@ -28,17 +30,25 @@ USAGE
 
 reject() { echo "$1; see scripts/verify.sh --help" >&2; exit 2; }
 
-part_minutes=25
-lint=no long_run=no list=no part='' setup=yes build=yes seed='' forks='' report_options=() options=()
+part_minutes=25 release_part_minutes=60
+release=no base='' lint=no long_run=no list=no part='' setup=yes build=yes seed='' forks='' report_options=() options=()
 while [ $# -gt 0 ]; do
   case $1 in
     -h | --help) usage; exit 0 ;;
     --lint) lint=yes ;;
     --long | -Dargosy.long=true | -Dargosy.long) long_run=yes ;;
+    --release) long_run=yes release=yes ;;
+    --changed) base=HEAD ;;
+    --changed=*)
+      base=${1#*=}
+      git rev-parse --quiet --verify "$base^{commit}" >/dev/null || reject "'$base' is not a commit" ;;
     --part | --part=*)
       [ -z "$part" ] || reject "--part can be given only once"
       if [ "$1" = --part ]; then shift; part=${1:-}; else part=${1#*=}; fi
-      is_part "$part" || reject "Unknown part '$part'. The parts are: $(list_parts | xargs)" ;;
+      part=$(tr , '\n' <<<"$part" | awk '!seen[$0]++')
+      while read -r name; do
+        is_part "$name" || reject "Unknown part '$name'. The parts are: $(list_parts | xargs)"
+      done <<<"$part" ;;
     --list-parts) list=yes ;;
     --strict) report_options+=(--strict) ;;
     --no-setup) setup=no ;;
@@ -48,27 +58,34 @@ while [ $# -gt 0 ]; do
     -pl | --projects | -rf | --resume-from | -f | --file | -P | --activate-profiles)
       [ $# -gt 1 ] || reject "$1 needs a value"
       options+=("$1" "$2"); shift ;;
-    help | lint | long | list-parts) reject "Write --$1 instead of $1" ;;
+    help | lint | long | release | changed | list-parts) reject "Write --$1 instead of $1" ;;
     *)
       ! is_part "$1" || reject "To select a part, write --part $1"
+      [[ $base != HEAD || $1 = -* ]] || reject "To name a commit, write --changed=$1"
       options+=("$1") ;;
   esac
   shift
 done
 if [ "$list" = yes ]; then
-  if [ -n "$part" ]; then classes_of_part "$part"; else list_parts; fi
+  [ -n "$part" ] || list_parts
+  for name in $part; do classes_of_part "$name"; done
   exit
 fi
 [ -z "$part" ] || [ "$long_run" = yes ] || reject "--part needs --long"
 [ "$lint$long_run" != yesyes ] || reject "--lint and --long cannot be combined"
+[ -z "$base" ] || [ "$lint$long_run" = nono ] || reject "--changed applies only to the ordinary run"
 [ "$build" = yes ] || [ -d examples/target/test-classes ] || reject "--no-build needs the build of an earlier run"
 
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 defaults=(-B -ntp "-Dargosy.forks=${forks:-$((cores < 2 ? 1 : cores > 8 ? 4 : cores / 2))}")
 if [ "$long_run" = yes ]; then
   seed=${seed:-$((RANDOM * 8192 + RANDOM % 8192))}
-  echo "==> to repeat the simulations of this run, add -Dargosy.firstSeed=$seed"
+  echo "==> to repeat the seeds of this run, add -Dargosy.firstSeed=$seed"
   defaults+=(-Dargosy.long=true -Dargosy.timeout=15m)
+fi
+if [ "$release" = yes ]; then
+  part_minutes=$release_part_minutes
+  defaults+=(-Dargosy.release=true)
 fi
 options=("${defaults[@]}" ${seed:+"-Dargosy.firstSeed=$seed"} ${options[@]+"${options[@]}"})
 
@@ -91,13 +108,18 @@ rm -f "$logs"/*.passed
 # Each background stage has its own process group, so that an interrupt can stop it with all its child processes.
 set -m
 stop_stages() {
-  local groups group cluster
+  local groups group
   groups=$(jobs -pr)
   [ -n "$groups" ] || return 0
   for group in $groups; do kill -- "-$group" 2>/dev/null || true; done
   wait 2>/dev/null
-  # The servers of cluster.sh have their own process groups.
-  for cluster in chaos-tests/target/work/{*/*,*}/cluster.env; do
+  stop_clusters chaos-tests/target/work
+}
+
+# stop_clusters DIRECTORY: the servers of cluster.sh have their own process groups.
+stop_clusters() {
+  local cluster
+  for cluster in "$1"/{*/*/*,*/*,*}/cluster.env; do
     [ ! -f "$cluster" ] || scripts/cluster.sh stop --dir "${cluster%/*}" >/dev/null || true
   done
 }
@@ -152,21 +174,30 @@ create_class_archive() {
 
 failed=''
 
-# await STAGE...: waits for the background stages, and prints the errors of those that failed.
+# has_passed STAGE: prints the errors of a finished stage if it has failed.
+has_passed() {
+  [ ! -e "$logs/$1.passed" ] || return 0
+  print_status "errors of the stage $1, from $logs/$1.log"
+  grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]|^Unable to parse' "$logs/$1.log" | cut -c 1-300 || tail -n 20 "$logs/$1.log"
+  return 1
+}
+
+# await STAGE...: waits for the background stages.
 await() {
   local name
   wait
-  for name in "$@"; do
-    [ ! -e "$logs/$name.passed" ] || continue
-    failed+=" $name"
-    print_status "errors of the stage $name, from $logs/$name.log"
-    grep -E -m 60 '^\[(ERROR|WARNING)\] +[^ ]|^Unable to parse' "$logs/$name.log" | cut -c 1-300 || tail -n 20 "$logs/$name.log"
-  done
+  for name in "$@"; do has_passed "$name" || failed+=" $name"; done
 }
 
-report() {
-  run_build_tool TestReport ${report_options[@]+"${report_options[@]}"} "$@" |
-    tee "$logs/report.log" || failed+=" report"
+# report NAME [OPTION...]: summarizes the test results, also in the file NAME.log.
+report() { run_build_tool TestReport ${report_options[@]+"${report_options[@]}"} "${@:2}" | tee "$logs/$1.log"; }
+
+# exclude_other_classes NAME: sets exclusions to the Maven options that run only the classes in the file NAME.classes.
+# Unlike -Dtest, they keep the selection in the POMs.
+exclude_other_classes() {
+  local others=$PWD/$logs/$1.excluded
+  { echo '**/*$*'; test_classes {.,libs,client,tools}/*/src/test/java | grep -vxFf "$logs/$1.classes" | tr . / | sed 's/$/.java/'; } >"$others" || true
+  exclusions=("-Dsurefire.excludesFile=$others" "-Dfailsafe.excludesFile=$others")
 }
 
 finish() {
@@ -182,31 +213,19 @@ run_ordinary_tests() {
   suite embedded-tests embedded &
   { create_class_archive; suite process-tests processes; } &
   await unit-tests server-tests embedded-tests process-tests
-  report
+  report report || failed+=" report"
 }
 
-run_part() {
-  local name=$1 classes=$logs/$1.classes others=$PWD/$logs/$1.excluded start=$SECONDS before=$failed result=PASSED
-  print_status "testing the part $name"
-  classes_of_part "$name" >"$classes"
-  if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; fi
-  # The other classes are excluded, because -Dtest would override the selection in the POMs.
-  { echo '**/*$*'; test_classes {.,libs,client,tools}/*/src/test/java | grep -vxFf "$classes" | tr . / | sed 's/$/.java/'; } >"$others"
-  run_tests "$name" -pl "$(modules_of_part "$name" | paste -sd , -)" -am \
-    "-Dsurefire.excludesFile=$others" "-Dfailsafe.excludesFile=$others" &
-  while kill -0 $! 2>/dev/null; do
-    if [ $((SECONDS - start)) -ge $((part_minutes * 60)) ]; then
-      print_status "$name: stopped after $part_minutes minutes, in $(sed -n 's/.*] Running //p' "$logs/$name.log" | tail -n 1)"
-      stop_stages
-      break
-    fi
-    sleep 1
-  done
-  await "$name"
-  report --part "$classes"
-  [ "$failed" = "$before" ] || result=FAILED
-  printf '%s %s in %d:%02d, commit %s, seed %s: %s\n' "$name" "$result" $(((SECONDS - start) / 60)) $(((SECONDS - start) % 60)) \
-    "$(git describe --always --dirty 2>/dev/null || echo unknown)" "$seed" "$(tail -n 1 "$logs/report.log")" | tee -a target/long-run.txt
+select_changed_modules() {
+  local modules module
+  modules=$(changed_files "$base" | run_build_tool AffectedModules)
+  [ -n "$modules" ] || { print_status "no file differs from $base, so there is nothing to test"; exit 0; }
+  print_status "the changes since $base can affect: $(xargs <<<"$modules")"
+  for module in $modules; do
+    [ ! -d "$module/src/test/java" ] || test_classes "$module/src/test/java"
+  done >"$logs/changed.classes"
+  exclude_other_classes changed
+  options+=("${exclusions[@]}")
 }
 
 if [ "$lint" = yes ]; then
@@ -217,10 +236,13 @@ if [ "$lint" = yes ]; then
   finish
 fi
 
+[ -z "$base" ] || select_changed_modules
 rm -rf {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
 if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
 if [ "$build" = yes ]; then
   print_status "building"
+  # Maven would keep the classes of deleted sources if scripts/test.sh has compiled them.
+  [ ! -e target/prepared ] || run_build_tool IncrementalCompiler
   # Growing the heap in steps takes a tenth of the build time.
   MAVEN_OPTS="-XX:InitialRAMPercentage=12 -XX:MetaspaceSize=256m $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
   await build
@@ -229,7 +251,8 @@ fi
 wait
 
 if [ "$long_run" = yes ]; then
-  for name in ${part:-$(list_parts)}; do run_part "$name"; done
+  . scripts/long-run.sh
+  run_parts
 else
   run_ordinary_tests
 fi

@@ -41,12 +41,12 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/test-host
-      - if: startsWith(matrix.part, 'kafka')
+      - if: startsWith(matrix.part, 'kafka') || matrix.part == 'recordings'
         run: scripts/setup-tests.sh kafka kafka-clients
-      - if: matrix.part != 'deploy'
+      - if: matrix.part != 'chart'
         run: scripts/verify.sh --strict --no-setup --long --part "$PART"
       # The chart's pods run in network namespaces that only root can connect.
-      - if: matrix.part == 'deploy'
+      - if: matrix.part == 'chart'
         run: |
           scripts/setup-tests.sh control-plane
           trap 'sudo chown -R "$USER" .' EXIT
@@ -60,8 +60,8 @@ jobs:
             target/verify
             **/target/*-reports
             chaos-tests/target/cluster-logs
-            chaos-tests/target/work/chaos-*/report.html
-            chaos-tests/target/work/chaos-*/logs
+            chaos-tests/target/work/*/chaos-*/report.html
+            chaos-tests/target/work/*/chaos-*/logs
 
   # The ordinary tests, under conditions that expose a dependence on speed, ports, order or the locale.
   variant:
@@ -77,6 +77,8 @@ jobs:
             command: scripts/verify.sh --strict --no-setup -Dargosy.forks=16
           - name: slow-followers
             command: scripts/verify.sh --strict --no-setup "-Dargosy.delaySeed=$GITHUB_RUN_NUMBER"
+          - name: production-heartbeats
+            command: scripts/verify.sh --strict --no-setup -Dargosy.productionHeartbeats=true
           - name: locale-and-order
             command: LC_ALL=de_DE.UTF-8 TZ=Asia/Kolkata scripts/verify.sh --strict --no-setup -Dsurefire.runOrder=random
     steps:

@@ -245,7 +245,7 @@ final class LocalCluster implements AutoCloseable {
     /** The ordinary run sends fewer heartbeats, which cause most of an idle cluster's CPU load. */
     private RaftConfig.ElectionTiming timing() {
         var timing = RaftConfig.ElectionTiming.withLongTestTimeouts(addresses.size());
-        return LongRun.ENABLED || addresses.size() == 1
+        return LongRun.PRODUCTION_HEARTBEATS || addresses.size() == 1
                 ? timing
                 : new RaftConfig.ElectionTiming(
                         timing.tick(), Duration.ofMillis(150), timing.electionMin(), timing.electionMax());

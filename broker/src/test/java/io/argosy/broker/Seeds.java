@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
-/** Runs a parameterized test with the seeds from 1 to a number that depends on the kind of run. */
+/** Runs a parameterized test with seeds from {@code argosy.firstSeed} on. Their number depends on the kind of run. */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @ArgumentsSource(Seeds.Provider.class)
@@ -27,7 +27,8 @@ public @interface Seeds {
         @Override
         public Stream<Arguments> provideArguments(ParameterDeclarations parameters, ExtensionContext context) {
             Seeds seeds = context.getRequiredTestMethod().getAnnotation(Seeds.class);
-            return IntStream.rangeClosed(1, LongRun.ENABLED ? seeds.longRun() : seeds.ordinary())
+            int first = Integer.getInteger("argosy.firstSeed", 1);
+            return IntStream.range(first, first + (LongRun.ENABLED ? seeds.longRun() : seeds.ordinary()))
                     .mapToObj(Arguments::of);
         }
     }

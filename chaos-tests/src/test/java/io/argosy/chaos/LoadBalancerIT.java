@@ -46,13 +46,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Producers and consumers of all three kinds reach a broker group only through HAProxy, while the leader is killed ten
- * times. HAProxy runs with the configuration in {@code docs/operate/load-balancer.md}.
+ * Producers and consumers of all three kinds reach a broker group only through HAProxy, while the leader is killed
+ * repeatedly. HAProxy runs with the configuration in {@code docs/operate/load-balancer.md}.
  */
 @LongRun
 class LoadBalancerIT {
 
-    private static final int LEADER_KILLS = Integer.getInteger("argosy.kills", 10);
+    private static final int LEADER_KILLS = Integer.getInteger("argosy.kills", LongRun.RELEASE ? 10 : 4);
     private static final Duration CLIENT_STALL_MAX = Duration.ofSeconds(5);
     private static final String TOPIC = "balanced";
     private static final int QUEUES = 4;

@@ -73,7 +73,7 @@ final class TestCluster extends ProcessCluster {
         Map<String, String> settings = new HashMap<>(environment);
         settings.putIfAbsent("ARGOSY_JAVA_OPTS", String.join(" ", JVM_FLAGS));
         settings.putIfAbsent("JAVA_OPTS", String.join(" ", JVM_FLAGS));
-        if (!LongRun.ENABLED) {
+        if (!LongRun.PRODUCTION_HEARTBEATS) {
             // The default intervals double the CPU use of an idle replica.
             settings.putIfAbsent("ARGOSY_RAFT_HEARTBEAT", "200ms");
             settings.putIfAbsent("ARGOSY_RAFT_TICK", "40ms");

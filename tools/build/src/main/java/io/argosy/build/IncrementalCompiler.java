@@ -35,7 +35,7 @@ final class IncrementalCompiler {
     private static final Pattern SUPERTYPES = Pattern.compile("\\b(?:class|interface|enum|record) \\w+([^{;]*)\\{");
     private static final Pattern LOCAL_CLASS = Pattern.compile("\\$\\d");
 
-    /** In the order of pom.xml, which lists every module after its dependencies. */
+    /** A source set uses only those before it. */
     private final List<SourceSet> sourceSets;
 
     private final Path root;
@@ -44,12 +44,9 @@ final class IncrementalCompiler {
     IncrementalCompiler(Path root, PrintWriter out) throws IOException {
         this.root = root;
         this.out = out;
-        this.sourceSets = Pattern.compile("<module>(.*)</module>")
-                .matcher(Files.readString(root.resolve("pom.xml")))
-                .results()
-                .map(module -> root.resolve(module.group(1)))
-                .filter(module -> !Files.exists(module.resolve("src/main/proto")))
-                .flatMap(module -> SourceSet.of(module).stream())
+        this.sourceSets = MavenModule.list(root).stream()
+                .filter(module -> !module.name().equals("proto")) // Maven generates its sources.
+                .flatMap(module -> Stream.of(module.code(), module.tests()))
                 .toList();
     }
 

@@ -7,6 +7,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -16,10 +17,8 @@ import java.util.stream.Stream;
  */
 record SourceSet(Path sources, Path classes) {
 
-    static List<SourceSet> of(Path module) {
-        return List.of(
-                new SourceSet(module.resolve("src/main/java"), module.resolve("target/classes")),
-                new SourceSet(module.resolve("src/test/java"), module.resolve("target/test-classes")));
+    Set<String> types() throws IOException {
+        return filesByType(sources, ".java").keySet();
     }
 
     Path sourceFile(String type) {
@@ -29,7 +28,7 @@ record SourceSet(Path sources, Path classes) {
     /** Returns the types whose source file has changed since it was compiled. */
     List<String> staleTypes() throws IOException {
         List<String> stale = new ArrayList<>();
-        for (String type : filesByType(sources, ".java").keySet()) {
+        for (String type : types()) {
             Path classFile = classes.resolve(type + ".class");
             // Unlike the modification time, this time also advances when an older file is moved into place.
             FileTime changed = (FileTime) Files.getAttribute(sourceFile(type), "unix:ctime");

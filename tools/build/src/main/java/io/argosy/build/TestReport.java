@@ -10,6 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
@@ -19,13 +21,14 @@ import org.xml.sax.SAXException;
 
 /**
  * Summarizes the Surefire and Failsafe reports of all modules for {@code verify.sh}. Exits with code 1 if a test failed
- * or none ran. With {@code --strict}, a skipped test fails too, unless it belongs to the long run. With
+ * or none ran. With {@code --strict}, a skipped test fails too, unless it belongs to another kind of run. With
  * {@code --part FILE}, only the classes listed in the file count, and each of them must have run.
  */
 final class TestReport {
 
-    /** Part of the skip reason of every test that belongs to the long run. */
-    private static final String LONG_RUN = "belongs to the long run";
+    /** The skip reason of a test that belongs to the ordinary, the long or the release run. */
+    private static final Pattern OTHER_RUN =
+            Pattern.compile("belongs to (the \\w+ run: scripts/verify\\.sh( --\\w+)?)");
 
     private static final int SLOWEST = 20;
     private static final int TRACE_LINES_MAX = 60;
@@ -38,7 +41,7 @@ final class TestReport {
     private final List<String> failures = new ArrayList<>();
     private final Map<String, Integer> skipsByReason = new TreeMap<>();
     private int passed;
-    private int longRunSkips;
+    private final Map<String, Integer> skipsByRun = new TreeMap<>();
 
     public static void main(String[] arguments) throws Exception {
         List<String> options = List.of(arguments);
@@ -65,8 +68,8 @@ final class TestReport {
                 failures.add("FAILED " + name + ": the class belongs to this part, but has no report");
             }
         }
-        if (longRunSkips > 0) {
-            failures.add("FAILED: " + longRunSkips + " tests of the long run were skipped in the long run");
+        if (skipsByRun.keySet().stream().anyMatch(run -> run.startsWith("the long run"))) {
+            failures.add("FAILED: tests of the long run were skipped in the long run");
         }
     }
 
@@ -101,8 +104,9 @@ final class TestReport {
 
     private void countSkip(String testClass, Element skip) {
         String reason = (skip.getAttribute("message") + "\n" + skip.getTextContent()).strip();
-        if (reason.contains(LONG_RUN)) {
-            longRunSkips++;
+        Matcher otherRun = OTHER_RUN.matcher(reason);
+        if (otherRun.find()) {
+            skipsByRun.merge(otherRun.group(1), 1, Integer::sum);
         } else {
             String firstLine = reason.lines().findFirst().orElse("no reason given");
             String cause = firstLine.replaceFirst(".*(SKIPPED|Assumption failed): ", "");
@@ -147,17 +151,10 @@ final class TestReport {
         failures.forEach(failure -> System.out.println("\n" + failure + "\n"));
         String label = strict ? "FAILED (--strict): skipped" : "Skipped";
         skipsByReason.forEach((reason, count) -> System.out.println(label + " " + count + " in " + reason));
-        int machineSkips =
-                skipsByReason.values().stream().mapToInt(Integer::intValue).sum();
-        if (longRunSkips > 0) {
-            System.out.println("Skipped " + longRunSkips + " that belong to the long run: scripts/verify.sh --long");
-        }
-        System.out.printf(
-                Locale.ROOT,
-                "%d passed, %d failed, %d skipped%n",
-                passed,
-                failures.size(),
-                machineSkips + longRunSkips);
-        return passed > 0 && failures.isEmpty() && !(strict && machineSkips > 0);
+        skipsByRun.forEach((run, count) -> System.out.println("Skipped " + count + " that belong to " + run));
+        int skipped = Stream.concat(skipsByReason.values().stream(), skipsByRun.values().stream())
+                .reduce(0, Integer::sum);
+        System.out.println(passed + " passed, " + failures.size() + " failed, " + skipped + " skipped");
+        return passed > 0 && failures.isEmpty() && (!strict || skipsByReason.isEmpty());
     }
 }

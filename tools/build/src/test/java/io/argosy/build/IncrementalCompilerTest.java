@@ -21,6 +21,8 @@ class IncrementalCompilerTest {
     IncrementalCompilerTest(@TempDir Path root) throws IOException {
         this.root = root;
         writeFile("pom.xml", "<module>lib</module>\n<module>app</module>\n");
+        writeFile("lib/pom.xml", "");
+        writeFile("app/pom.xml", "");
         writeFile("lib/target/test-classpath", root.resolve("missing.jar").toString());
         writeFile(
                 "app/target/test-classpath", root.resolve("lib/target/classes").toString());

@@ -25,4 +25,7 @@ public @interface LongRun {
 
     /** Whether this is the long run for a release, in which tests use their full counts. */
     boolean RELEASE = Boolean.getBoolean(ReleaseRun.PROPERTY);
+
+    /** Whether test clusters send heartbeats as often as in production, which doubles their idle CPU use. */
+    boolean PRODUCTION_HEARTBEATS = ENABLED || Boolean.getBoolean("argosy.productionHeartbeats");
 }
