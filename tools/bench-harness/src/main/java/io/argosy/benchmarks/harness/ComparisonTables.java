@@ -15,22 +15,17 @@ import org.jspecify.annotations.Nullable;
 /** Formats the results of a {@link BrokerComparisonRunner} as Markdown. */
 final class ComparisonTables {
 
-    private record Figure(ComparisonWorkload row, String metric) {}
+    private record Comparison(ComparisonWorkload workload, String other) {}
 
-    /** The rows of the README, whichever system is ahead. */
-    private static final List<Figure> README_FIGURES = List.of(
-            new Figure(ComparisonWorkload.CONSUME, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.END_TO_END, ComparisonMetricNames.P50),
-            new Figure(ComparisonWorkload.END_TO_END, ComparisonMetricNames.P99),
-            new Figure(ComparisonWorkload.THROUGHPUT_1K, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.THROUGHPUT_FSYNC, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.MANY_QUEUES, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.LATENCY, ComparisonMetricNames.P99),
-            new Figure(ComparisonWorkload.DRAIN, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.DRAIN_RATE),
-            new Figure(ComparisonWorkload.LATENCY_DURING_DRAIN, ComparisonMetricNames.P99),
-            new Figure(ComparisonWorkload.PRODUCER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND),
-            new Figure(ComparisonWorkload.CONSUMER_TOOL, ComparisonMetricNames.MESSAGES_PER_SECOND));
+    /** The rows of the README, whichever system is ahead. Each shows its workload's first summary metric. */
+    private static final List<Comparison> README_ROWS = List.of(
+            new Comparison(ComparisonWorkload.SINGLE_SENDS, ComparisonResultLine.ROCKETMQ),
+            new Comparison(ComparisonWorkload.CONSUME, ComparisonResultLine.RABBITMQ),
+            new Comparison(ComparisonWorkload.CONSUME, ComparisonResultLine.KAFKA),
+            new Comparison(ComparisonWorkload.PRODUCER_TOOL_FSYNC, ComparisonResultLine.KAFKA_FSYNC),
+            new Comparison(ComparisonWorkload.PRODUCER_TOOL, ComparisonResultLine.KAFKA),
+            new Comparison(ComparisonWorkload.DRAIN, ComparisonResultLine.KAFKA),
+            new Comparison(ComparisonWorkload.LATENCY, ComparisonResultLine.KAFKA));
 
     private final ComparisonResults results;
     private final DocumentationLanguage language;
@@ -53,12 +48,56 @@ final class ComparisonTables {
         return formatSummary(rows);
     }
 
-    /** Returns the main rows of the summary table. */
+    /** Returns the main comparisons, each with its result in words. */
     String formatReadmeTable() {
-        return formatSummary(README_FIGURES.stream()
-                .filter(figure -> isMeasured(figure.row))
-                .map(figure -> formatSummaryRow(figure.row, figure.row.referenceSystem(), figure.metric))
-                .toList());
+        StringBuilder text = new StringBuilder(formatHeader(List.of(
+                language.selectTranslation("Compared with", "对比对象"),
+                language.selectTranslation("Workload", "负载"),
+                language.selectTranslation("Argosy's result", "Argosy 的结果"),
+                language.selectTranslation("Medians, Argosy first", "中位数（Argosy 在前）"))));
+        README_ROWS.forEach(row -> text.append(formatReadmeRow(row.workload, row.other)));
+        text.append('\n')
+                .append(language.selectTranslation(
+                        "A difference is not significant if the ranges of the rounds overlap.\n",
+                        "双方各轮的范围有重叠时，差异不显著。\n"))
+                .append(describeDurability());
+        results.machineDescription().ifPresent(machine -> text.append(describeMachine(machine)));
+        return text.toString();
+    }
+
+    private String formatReadmeRow(ComparisonWorkload row, String other) {
+        String metric = row.summaryMetrics().get(0);
+        Optional<MedianAndRange> ours = results.medianAndRange(row, ComparisonResultLine.ARGOSY, metric);
+        Optional<MedianAndRange> theirs = results.medianAndRange(row, other, metric);
+        if (ours.isEmpty() || theirs.isEmpty()) {
+            return formatRow(List.of(displayName(other), title(row), notMeasured(), "–"));
+        }
+        boolean isLatency = metric.equals(ComparisonMetricNames.P99);
+        String medians = format(
+                isLatency
+                        ? language.selectTranslation("p99 latency of %s and %s ms", "p99 延迟 %s 与 %s ms")
+                        : language.selectTranslation("%s and %s messages/s", "每秒 %s 与 %s 条"),
+                formatNumber(metric, ours.get().median()),
+                formatNumber(metric, theirs.get().median()));
+        return formatRow(List.of(
+                displayName(other),
+                title(row),
+                describeDifference(ours.get(), theirs.get(), isLatency)
+                        + formatFailedSends(row, ComparisonResultLine.ARGOSY),
+                medians));
+    }
+
+    private String describeDifference(MedianAndRange ours, MedianAndRange theirs, boolean lowerIsFaster) {
+        if (ours.min() <= theirs.max() && theirs.min() <= ours.max()) {
+            return language.selectTranslation("**No significant difference**", "**无显著差异**");
+        }
+        double ratio = ours.median() / theirs.median();
+        boolean faster = lowerIsFaster ? ratio < 1 : ratio > 1;
+        return format(
+                faster
+                        ? language.selectTranslation("**%.1f times faster**", "**更快，速度是对方的 %.1f 倍**")
+                        : language.selectTranslation("**%.1f times slower**", "**更慢，对方的速度是其 %.1f 倍**"),
+                Math.max(ratio, 1 / ratio));
     }
 
     private boolean isMeasured(ComparisonWorkload row) {
@@ -86,13 +125,19 @@ final class ComparisonTables {
         return text.append('\n').append(describeTestConditions()).toString();
     }
 
+    private String describeDurability() {
+        return language.selectTranslation("""
+                Each system runs three replicas. Argosy uses fsync and TLS between replicas, and RabbitMQ only fsync. Kafka and RocketMQ use neither, unless the row says so.
+                """, """
+                每个系统都运行三个副本。Argosy 使用 fsync，副本之间使用 TLS；RabbitMQ 只使用 fsync。除非该行另有说明，Kafka 和 RocketMQ 两者都不使用。
+                """);
+    }
+
     /** Describes the settings of {@link BrokerComparisonRunner} that differ between the systems. */
     private String describeTestConditions() {
-        String conditions = language.selectTranslation("""
-                - Each system runs three replicas. Argosy uses fsync and TLS between replicas, and RabbitMQ only fsync. Kafka and RocketMQ use neither, unless the row says so.
+        String conditions = "- " + describeDurability() + language.selectTranslation("""
                 - Batched sends use a linger of 5 ms for Argosy, and 20 ms with batches of at least 256 KiB for Kafka. At 2,000 sends per second, they use their defaults, 1 ms and 5 ms.
                 """, """
-                - 每个系统都运行三个副本。Argosy 使用 fsync，副本之间使用 TLS；RabbitMQ 只使用 fsync。除非该行另有说明，Kafka 和 RocketMQ 两者都不使用。
                 - 批量发送时，Argosy 的 linger 为 5 ms；Kafka 为 20 ms，批次大小至少为 256 KiB。每秒发送 2,000 条时使用各自的默认值 1 ms 和 5 ms。
                 """);
         boolean shaded = results.machineDescription()
@@ -144,14 +189,20 @@ final class ComparisonTables {
                 ratio));
     }
 
-    /** Formats a metric's median and range. Adds the failed sends, which a rate or latency alone would hide. */
-    private String formatMedianAndRange(ComparisonWorkload row, String system, String metric) {
+    /** Returns a note on failed sends, which a rate or latency alone would hide, or nothing if none failed. */
+    private String formatFailedSends(ComparisonWorkload row, String system) {
         double failed = results.linesMatching(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
-        String note = failed > 0 && metric.equals(row.summaryMetrics().get(0))
-                ? format(language.selectTranslation("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
-                : "";
+        return failed > 0 ? format(language.selectTranslation("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed) : "";
+    }
+
+    private String notMeasured() {
+        return language.selectTranslation("not measured", "未测量");
+    }
+
+    private String formatMedianAndRange(ComparisonWorkload row, String system, String metric) {
+        String note = metric.equals(row.summaryMetrics().get(0)) ? formatFailedSends(row, system) : "";
         return results.medianAndRange(row, system, metric)
                 .map(range -> format(
                         "%s (%s–%s)%s",
@@ -159,7 +210,7 @@ final class ComparisonTables {
                         formatNumber(metric, range.min()),
                         formatNumber(metric, range.max()),
                         note))
-                .orElse(language.selectTranslation("not measured", "未测量"));
+                .orElse(notMeasured());
     }
 
     private String describeMachine(ComparisonResultLine machine) {
@@ -183,20 +234,28 @@ final class ComparisonTables {
     private String roundsTable(ComparisonWorkload row) {
         List<String> labels = new ArrayList<>(
                 List.of(language.selectTranslation("System", "系统"), language.selectTranslation("Round", "轮次")));
-        row.columns().forEach(metric -> labels.add(metricLabel(metric)));
+        List<String> alwaysZero = row.columns().stream()
+                .filter(metric -> isAlwaysZero(row, metric))
+                .toList();
+        List<String> columns = row.columns().stream()
+                .filter(metric -> !alwaysZero.contains(metric))
+                .toList();
+        columns.forEach(metric -> labels.add(metricLabel(metric)));
         StringBuilder table = new StringBuilder(formatHeader(labels));
         StringBuilder notes = new StringBuilder();
+        alwaysZero.forEach(metric ->
+                notes.append(format(language.selectTranslation("- %s: 0.\n", "- %s：0。\n"), metricLabel(metric))));
         for (String system : systems(row)) {
             for (ComparisonResultLine round : results.linesMatching(Kind.ROUND, row, system)) {
                 table.append(formatRoundRow(
-                        row,
+                        columns,
                         system,
                         Integer.toString(round.round()),
                         metric -> Optional.ofNullable(round.figures().get(metric))));
             }
             if (hasRounds(row, system)) {
                 table.append(formatRoundRow(
-                        row,
+                        columns,
                         system,
                         language.selectTranslation("**Median**", "**中位数**"),
                         metric -> results.medianAndRange(row, system, metric).map(MedianAndRange::median)));
@@ -206,13 +265,18 @@ final class ComparisonTables {
         return notes.isEmpty() ? table.toString() : table + "\n" + notes;
     }
 
+    private boolean isAlwaysZero(ComparisonWorkload row, String metric) {
+        return systems(row).stream()
+                .allMatch(system -> results.medianAndRange(row, system, metric)
+                        .filter(range -> range.min() == 0 && range.max() == 0)
+                        .isPresent());
+    }
+
     private String formatRoundRow(
-            ComparisonWorkload row, String system, String round, Function<String, Optional<Double>> figures) {
+            List<String> columns, String system, String round, Function<String, Optional<Double>> figures) {
         List<String> cells = new ArrayList<>(List.of(displayName(system), round));
-        row.columns()
-                .forEach(metric -> cells.add(figures.apply(metric)
-                        .map(value -> formatNumber(metric, value))
-                        .orElse("–")));
+        columns.forEach(metric -> cells.add(
+                figures.apply(metric).map(value -> formatNumber(metric, value)).orElse("–")));
         return formatRow(cells);
     }
 
@@ -221,13 +285,9 @@ final class ComparisonTables {
         for (ComparisonResultLine warmUp : results.linesMatching(Kind.WARM_UP, row, system)) {
             text.append(format(
                     warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0
-                            ? language.selectTranslation(
-                                    "- %s: warmed up for %.0f s, until the CPU time per message stopped falling.\n",
-                                    "- %s：预热 %.0f 秒，直到每条消息的 CPU 时间不再下降。\n")
+                            ? language.selectTranslation("- %s: warmed up for %.0f s.\n", "- %s：预热 %.0f 秒。\n")
                             : language.selectTranslation(
-                                    "- %s: warmed up for the maximum of %.0f s; the CPU time per message was still"
-                                            + " falling.\n",
-                                    "- %s：预热达到上限 %.0f 秒，每条消息的 CPU 时间仍在下降。\n"),
+                                    "- %s: warm-up incomplete after %.0f s.\n", "- %s：预热 %.0f 秒后仍未完成。\n"),
                     displayName(system),
                     warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }

@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BenchmarkDocsGeneratorTest {
 
     private static final Path ROOT = Path.of("../..");
-    private static final ComparisonWorkload WORKLOAD = ComparisonWorkload.THROUGHPUT_1K;
+    private static final ComparisonWorkload WORKLOAD = ComparisonWorkload.CONSUME;
 
     private final List<ComparisonResultLine> lines = new ArrayList<>();
 
@@ -59,13 +61,52 @@ class BenchmarkDocsGeneratorTest {
         BenchmarkDocsGenerator.publish(root, new ComparisonResults(lines).forPublication());
 
         String summary = "| 3,000 (1,000–9,000) | Kafka | 2,000 (1,500–2,500) | 1.50 |";
-        assertThat(Files.readString(root.resolve("README.md"))).contains(summary, "not measured", "## Quick start");
-        assertThat(Files.readString(root.resolve("README_zh.md"))).contains(summary, "未测量");
+        assertThat(Files.readString(root.resolve("README.md")))
+                .contains("3,000 and 2,000 messages/s", "not measured", "## Quick start");
+        assertThat(Files.readString(root.resolve("README_zh.md"))).contains("每秒 3,000 与 2,000 条", "未测量");
         assertThat(Files.readString(root.resolve("docs/reference/benchmarks.md")))
                 .contains(summary, "| Argosy | 2 | 1,000 |", "Kafka: round 4 failed")
                 .doesNotContain("777");
         assertThat(Files.readString(root.resolve(BenchmarkDocsGenerator.RESULTS_FILE)))
                 .doesNotContain("777", "/home/me");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DRAIN, 170, 190, 1.8 times faster",
+        "DRAIN, 40, 60, 2.0 times slower",
+        "DRAIN, 110, 900, No significant difference",
+        "DRAIN, 10, 90, No significant difference",
+        "LATENCY, 170, 190, 1.8 times slower",
+        "LATENCY, 40, 60, 2.0 times faster"
+    })
+    void readmeNamesTheFasterSystemUnlessTheRangesOverlap(
+            ComparisonWorkload workload, double min, double max, String expected) {
+        String metric = workload.summaryMetrics().get(0);
+        addRound(workload, ComparisonResultLine.ARGOSY, 1, Map.of(metric, min));
+        addRound(workload, ComparisonResultLine.ARGOSY, 2, Map.of(metric, max));
+        addRound(workload, ComparisonResultLine.KAFKA, 1, Map.of(metric, 90.0));
+        addRound(workload, ComparisonResultLine.KAFKA, 2, Map.of(metric, 110.0));
+
+        assertThat(tables().formatReadmeTable()).contains("| **" + expected + "** |");
+    }
+
+    @Test
+    void failedSendsAreShownAndAColumnOfZerosBecomesANote() {
+        Map.of(ComparisonResultLine.ARGOSY, 3.0, ComparisonResultLine.KAFKA, 0.0)
+                .forEach((system, failures) -> addRound(
+                        WORKLOAD,
+                        system,
+                        1,
+                        Map.of(
+                                ComparisonMetricNames.MESSAGES_PER_SECOND, 5.0,
+                                ComparisonMetricNames.FAILURES, failures,
+                                ComparisonMetricNames.DUPLICATES, 0.0)));
+
+        assertThat(tables().formatReadmeTable()).contains("failed sends: 3");
+        assertThat(tables().allTables())
+                .contains("| Failed sends |", "- Duplicates: 0.")
+                .doesNotContain("| Duplicates |");
     }
 
     @Test
@@ -89,6 +130,14 @@ class BenchmarkDocsGeneratorTest {
         assertThat(new ComparisonResults(lines).forLatestCommit().lines())
                 .extracting(ComparisonResultLine::commit)
                 .containsExactly("b");
+    }
+
+    private ComparisonTables tables() {
+        return new ComparisonTables(new ComparisonResults(lines), DocumentationLanguage.ENGLISH);
+    }
+
+    private void addRound(ComparisonWorkload workload, String system, int round, Map<String, Double> figures) {
+        lines.add(new ComparisonResultLine(Kind.ROUND, "a", "1", workload, system, round, figures, Map.of()));
     }
 
     private void addRounds(String commit, String started, String system, double... rates) {

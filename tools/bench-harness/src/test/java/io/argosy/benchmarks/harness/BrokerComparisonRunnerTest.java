@@ -65,13 +65,12 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void readmeShowsTwelveRowsOfAFullRun() throws Exception {
+    void readmeShowsSevenRowsOfAFullRun() throws Exception {
         ComparisonTables tables = new ComparisonTables(run(Part.values()), DocumentationLanguage.ENGLISH);
 
         assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
-                .hasSize(12)
-                .filteredOn(line -> line.contains("Performance"))
-                .hasSize(2);
+                .hasSize(7)
+                .noneMatch(line -> line.contains("not measured"));
         assertThat(tables.allTables()).contains("| RabbitMQ | 5 |", "| Argosy, RocketMQ remoting client | 5 |");
     }
 
@@ -273,7 +272,15 @@ class BrokerComparisonRunnerTest {
             if (failing) {
                 throw new IOException("the cluster did not start");
             }
-            return Map.of(ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE, 10.0, ComparisonMetricNames.MESSAGES, 1000.0);
+            return Map.of(
+                    ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE,
+                    10.0,
+                    ComparisonMetricNames.MESSAGES,
+                    1000.0,
+                    ComparisonMetricNames.MESSAGES_PER_SECOND,
+                    200.0,
+                    ComparisonMetricNames.P99,
+                    5.0);
         }
 
         @Override
