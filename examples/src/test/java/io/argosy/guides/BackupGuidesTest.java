@@ -125,10 +125,10 @@ final class BackupGuidesTest {
         assertThat(readOrders(Machines.DEV_MACHINE)).containsExactly("first");
     }
 
-    /** Outside the Kafka guide, only this class runs blocks that name machines, so a new one must be added here. */
+    /** Outside the Kafka guide, a new block that names machines must be added here, or no test would run it. */
     @Test
-    void everyGuideCodeBlockThatNamesAMachineIsRunByThisClass() throws IOException {
-        List<Page.Block> followed = new ArrayList<>();
+    void everyGuideCodeBlockThatNamesAMachineIsRun() throws IOException {
+        List<Page.Block> followed = new ArrayList<>(List.of(CiScriptTest.script()));
         for (String heading : List.of(
                 "Set up the backup",
                 "Verify the backup",

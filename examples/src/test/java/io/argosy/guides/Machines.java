@@ -38,6 +38,18 @@ final class Machines implements AutoCloseable {
     /** The machine that runs {@code argosy dev}. */
     static final String DEV_MACHINE = "laptop";
 
+    static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+    /** Options with which a short-lived server uses little CPU time. */
+    static final List<String> JVM_OPTIONS = List.of(
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
+            "-Dkeystore.pkcs12.keyPbeIterationCount=1",
+            "-Xmx768m");
+
     private static final String SHELL_FUNCTIONS = """
             sudo() {
               local words=()
@@ -212,14 +224,9 @@ final class Machines implements AutoCloseable {
         if (servers.containsKey(name) && servers.get(name).isAlive()) {
             return servers.get(name);
         }
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-BytecodeVerificationRemote",
-                "-Dkeystore.pkcs12.keyPbeIterationCount=1",
-                "-Xmx768m",
+        List<String> command = new ArrayList<>(List.of(JAVA));
+        command.addAll(JVM_OPTIONS);
+        command.addAll(List.of(
                 "-Djava.io.tmpdir=" + homeDirectory(machine),
                 "-cp",
                 System.getProperty("java.class.path"),
