@@ -6,13 +6,13 @@ import static io.argosy.chaos.restore.RecordingWorkload.idOf;
 
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.QueueReader;
 import io.argosy.chaos.ReplicaAdminConnections;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.restore.RestoredState.QueuedMessage;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
-import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.ListTimersRequest;
 import io.argosy.proto.v1.ListTransactionsRequest;
@@ -73,21 +73,15 @@ final class RestoredStateReader {
         List<QueuedMessage> messages = new ArrayList<>();
         try (PullConsumer reader = client.pullConsumer("chaos-checker").build()) {
             for (QueueRef queue : client.queues(TOPIC)) {
-                long end = reader.endOffset(queue);
-                reader.assign(queue, 0);
-                while (reader.position(queue) < end) {
-                    List<ReceivedMessage> batch = reader.poll(TIMEOUT);
-                    if (batch.isEmpty()) {
-                        throw new IllegalStateException(
-                                queue + " ends at " + end + ", but cannot be read beyond " + reader.position(queue));
-                    }
-                    batch.forEach(message -> messages.add(new QueuedMessage(
-                            idOf(message.keys()),
-                            queue.queueId(),
-                            message.queueOffset(),
-                            ByteBuffer.wrap(message.body()))));
-                }
-                reader.unassign(queue);
+                QueueReader.readToEnd(
+                        reader,
+                        queue,
+                        0,
+                        message -> messages.add(new QueuedMessage(
+                                idOf(message.keys()),
+                                queue.queueId(),
+                                message.queueOffset(),
+                                ByteBuffer.wrap(message.body()))));
             }
         }
         return messages;
@@ -96,8 +90,8 @@ final class RestoredStateReader {
     /** Returns the IDs consumed until there is no lag. After a timeout, the checker reports the missing messages. */
     private static Set<Long> consumeBacklog(ProcessCluster cluster, int leader) throws ClientException, IOException {
         Set<Long> delivered = new HashSet<>();
-        try (SimpleConsumer consumer = new RocketMqClientFactory(cluster.endpoints(), false)
-                .simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1))) {
+        var clients = new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT);
+        try (SimpleConsumer consumer = clients.simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1))) {
             boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
                 List<MessageView> batch;
                 do {

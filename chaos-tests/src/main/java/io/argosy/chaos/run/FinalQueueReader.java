@@ -1,6 +1,7 @@
 package io.argosy.chaos.run;
 
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.QueueReader;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosHistoryChecker;
 import io.argosy.chaos.history.ChaosTopic;
@@ -11,24 +12,18 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
-import java.util.function.LongSupplier;
 
 /** Reads all queues at the end of a chaos run, and reports each stored message to the history checker. */
 final class FinalQueueReader implements AutoCloseable {
-
-    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
-
-    /** The maximum wait for the next message of a queue that has not been read to its end. */
-    private static final long STALL_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
 
     private static final String DLQ_PREFIX = "%DLQ%";
 
@@ -55,14 +50,14 @@ final class FinalQueueReader implements AutoCloseable {
         for (ChaosTopic topic : ChaosTopic.values()) {
             for (QueueRef queue : client.queues(topic.topicName())) {
                 int place = topic.queueKey(queue.queueId());
-                readRetained(reader, queue, begin -> {
-                    long next = positions.getOrDefault(queue, -1L);
-                    if (next < begin) {
-                        next = begin;
-                        history.onTrimmed(place, mayBeTrimmed ? begin : 0);
-                    }
-                    positions.put(queue, readToEnd(reader, queue, next, storedMessageRecorder(place, history)));
-                });
+                long end = QueueReader.readRetained(
+                        reader,
+                        queue,
+                        positions.getOrDefault(queue, 0L),
+                        mayBeTrimmed,
+                        begin -> history.onTrimmed(place, mayBeTrimmed ? begin : 0),
+                        storedMessageRecorder(place, history));
+                positions.put(queue, end);
             }
         }
     }
@@ -79,17 +74,24 @@ final class FinalQueueReader implements AutoCloseable {
         // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
         try (ArgosyClient fresh = ProcessCluster.client(endpoints).build();
                 PullConsumer own = fresh.pullConsumer("chaos-checker").build()) {
-            positions.forEach((queue, end) -> readRetained(own, queue, begin -> {
-                long[] hash = new long[1];
-                long last = readToEnd(own, queue, begin, message -> {
-                    if (message.queueOffset() < end) {
-                        hash[0] = 31 * (31 * hash[0] + message.queueOffset()) + Arrays.hashCode(message.body());
-                    }
-                });
-                served.put(queue, new QueueDigest(begin, Math.min(last, end), hash[0]));
-            }));
+            positions.forEach((queue, end) -> served.put(queue, digest(own, queue, end)));
         }
         return served;
+    }
+
+    private QueueDigest digest(PullConsumer consumer, QueueRef queue, long end) {
+        AtomicLong start = new AtomicLong();
+        AtomicLong hash = new AtomicLong();
+        LongConsumer restart = begin -> {
+            start.set(begin);
+            hash.set(0);
+        };
+        long last = QueueReader.readRetained(consumer, queue, 0, mayBeTrimmed, restart, message -> {
+            if (message.queueOffset() < end) {
+                hash.set(31 * (31 * hash.get() + message.queueOffset()) + Arrays.hashCode(message.body()));
+            }
+        });
+        return new QueueDigest(start.get(), Math.min(last, end), hash.get());
     }
 
     /** Returns a callback that reports a message as stored in the queue with the key {@code place}. */
@@ -101,28 +103,6 @@ final class FinalQueueReader implements AutoCloseable {
                             ? HistoryEvent.foundInQueue(place, message.queueOffset(), id.getAsLong())
                             : HistoryEvent.corruptMessageReceived(place, message.queueOffset()));
         };
-    }
-
-    /** Reads a queue at least to the end offset it had when the call started, and returns the offset reached. */
-    static long readToEnd(PullConsumer reader, QueueRef queue, long from, Consumer<ReceivedMessage> target) {
-        long end = reader.endOffset(queue);
-        long readNanos = System.nanoTime();
-        reader.assign(queue, from);
-        try {
-            while (reader.position(queue) < end) {
-                List<ReceivedMessage> messages = reader.poll(POLL_TIMEOUT);
-                messages.forEach(target);
-                if (!messages.isEmpty()) {
-                    readNanos = System.nanoTime();
-                } else if (System.nanoTime() - readNanos > STALL_TIMEOUT_NANOS) {
-                    throw new IllegalStateException("queue " + queue + " ends at " + end + " and cannot be read beyond "
-                            + reader.position(queue));
-                }
-            }
-            return reader.position(queue);
-        } finally {
-            reader.unassign(queue);
-        }
     }
 
     /** Counts the output of {@link ChaosConsumerGroup#PROCESSING}: one message for each that it processed. */
@@ -183,29 +163,9 @@ final class FinalQueueReader implements AutoCloseable {
         LongConsumer add = id -> history.add(fact.apply(id));
         Consumer<ReceivedMessage> target =
                 message -> TestMessageBody.parseId(message.body()).ifPresent(add);
-        return readRetained(reader, queue, begin -> readToEnd(reader, queue, begin, target));
-    }
-
-    private long readRetained(PullConsumer consumer, QueueRef queue, LongConsumer read) {
-        return readRetained(() -> consumer.beginningOffset(queue), mayBeTrimmed, read);
-    }
-
-    /**
-     * Passes the first offset of a queue to {@code read}, and does so again if a trim makes the read fail. A trim can
-     * occur without sends, because each new leader checks the size of its own log. Returns the last offset passed.
-     */
-    static long readRetained(LongSupplier beginningOffset, boolean mayBeTrimmed, LongConsumer read) {
-        while (true) {
-            long begin = beginningOffset.getAsLong();
-            try {
-                read.accept(begin);
-                return begin;
-            } catch (RuntimeException e) {
-                if (!mayBeTrimmed || beginningOffset.getAsLong() <= begin) {
-                    throw e;
-                }
-            }
-        }
+        AtomicLong start = new AtomicLong();
+        QueueReader.readRetained(reader, queue, 0, mayBeTrimmed, start::set, target);
+        return start.get();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.argosy.chaos.run;
 
 import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.QueueReader;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosHistoryChecker;
 import io.argosy.chaos.history.ChaosMessageKind;
@@ -93,7 +94,7 @@ final class PoisonMessageFaults {
                 context.client().pullConsumer("chaos-checker").build()) {
             for (QueueRef queue :
                     context.client().queues(ChaosConsumerGroup.STUCK.topic().topicName())) {
-                long unused = FinalQueueReader.readToEnd(reader, queue, reader.beginningOffset(queue), message -> {
+                QueueReader.readRetained(reader, queue, 0, true, begin -> {}, message -> {
                     if (TestMessageBody.parseId(message.body()).equals(OptionalLong.of(id))) {
                         found.add(message);
                     }

@@ -1,5 +1,6 @@
 package io.argosy.chaos.run;
 
+import io.argosy.chaos.QueueReader;
 import io.argosy.chaos.history.ChaosHistoryChecker;
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
@@ -42,8 +43,7 @@ final class TopicLifecycleFaults {
             send(producer, history, place, 0);
             BrokerProcessFaults.KILL_LEADER.action().run(context);
             send(producer, history, place, MESSAGES);
-            long unused = FinalQueueReader.readToEnd(
-                    reader, queue, 0, FinalQueueReader.storedMessageRecorder(place, history));
+            QueueReader.readToEnd(reader, queue, 0, FinalQueueReader.storedMessageRecorder(place, history));
         }
         context.cluster().runCli("topic", "delete", TOPIC, "--yes");
     }
