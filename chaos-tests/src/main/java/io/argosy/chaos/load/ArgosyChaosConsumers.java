@@ -11,7 +11,6 @@ import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
-import io.argosy.client.PushConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.RebalanceListener;
 import io.argosy.client.ReceivedMessage;
@@ -28,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Runs the chaos consumers that use the Argosy Java client, one per consumer group. */
-final class ArgosyChaosConsumers implements AutoCloseable {
+final class ArgosyChaosConsumers {
 
     private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(15);
     private static final long RETRY_MILLIS = 50;
@@ -40,22 +39,16 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private final DeliveryEventRecorder recorder;
     private final long readerId;
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<PushConsumer> pushConsumers = new ArrayList<>();
-    private volatile boolean closed;
 
-    /**
-     * @param process the process number, unique within the run
-     * @param groups the consumer groups to join; groups meant for other clients are ignored
-     */
-    ArgosyChaosConsumers(
-            ArgosyClient client,
-            DeliveryEventRecorder recorder,
-            int process,
-            long seed,
-            Set<ChaosConsumerGroup> groups) {
+    /** @param process the process number, unique within the run */
+    ArgosyChaosConsumers(ArgosyClient client, DeliveryEventRecorder recorder, int process) {
         this.client = client;
         this.recorder = recorder;
         this.readerId = process;
+    }
+
+    /** Starts consumers that run until the process exits. Consumer groups meant for other clients are ignored. */
+    void join(Set<ChaosConsumerGroup> groups, long seed) {
         for (ChaosConsumerGroup group : groups) {
             Random random = new Random(seed ^ group.groupName().hashCode());
             switch (group) {
@@ -83,7 +76,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
 
     /** Starts a push consumer that fails at random, on average once in {@code failsOf} deliveries. */
     private void startPushConsumer(ChaosConsumerGroup group, int failsOf, Random random) {
-        pushConsumers.add(client.pushConsumer(group.groupName())
+        client.pushConsumer(group.groupName())
                 .subscribe(group.topic().topicName())
                 .concurrency(group == ChaosConsumerGroup.ORDERED ? 16 : 4)
                 .listener(message -> {
@@ -97,12 +90,12 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                     id.ifPresent(known -> recorder.recordAckStart(group, known));
                     return ConsumeResult.SUCCESS;
                 })
-                .build());
+                .build();
     }
 
     /** Pauses briefly after a client error, such as one caused by a failover. */
-    private void repeatUntilClosed(Runnable step) {
-        while (!closed) {
+    private static void repeat(Runnable step) {
+        while (true) {
             try {
                 step.run();
             } catch (ArgosyException e) {
@@ -120,7 +113,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
 
     private void runSimpleConsumer(Random random) {
         try (SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.SIMPLE)) {
-            repeatUntilClosed(() -> receiveBatch(consumer, random));
+            repeat(() -> receiveBatch(consumer, random));
         }
     }
 
@@ -148,7 +141,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private void runAtomicAckConsumer(Random random) {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.PROCESSING)) {
-            repeatUntilClosed(() -> consumer.receive(8, INVISIBLE_DURATION)
+            repeat(() -> consumer.receive(8, INVISIBLE_DURATION)
                     .forEach(message -> ackAndForwardAtomically(producer, message, random)));
         }
     }
@@ -207,7 +200,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
             boolean subscribed = false;
             long polledNanos = System.nanoTime();
             long committedNanos = System.nanoTime();
-            while (!closed) {
+            while (true) {
                 try {
                     if (!subscribed) {
                         consumer.subscribe(ChaosTopic.MAIN.topicName());
@@ -245,7 +238,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         try (PullConsumer consumer =
                 client.pullConsumer(ChaosConsumerGroup.SEEKING.groupName()).build()) {
             long soughtNanos = System.nanoTime();
-            while (!closed) {
+            while (true) {
                 try {
                     if (consumer.assigned().isEmpty()) {
                         for (QueueRef queue : client.queues(ChaosTopic.MAIN.topicName())) {
@@ -275,17 +268,5 @@ final class ArgosyChaosConsumers implements AutoCloseable {
             consumer.seek(queue, offset);
         }
         recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, readerId, queueKey(queue), offset));
-    }
-
-    @Override
-    public void close() {
-        closed = true;
-        pushConsumers.forEach(PushConsumer::close);
-        threads.shutdown();
-        try {
-            threads.awaitTermination(30, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

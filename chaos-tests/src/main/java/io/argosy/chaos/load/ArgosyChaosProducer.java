@@ -115,9 +115,4 @@ final class ArgosyChaosProducer implements ChaosProducer {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return !(cause instanceof ArgosyException.UnknownOutcome || cause instanceof ArgosyException.Closed);
     }
-
-    @Override
-    public void close() {
-        producer.close();
-    }
 }

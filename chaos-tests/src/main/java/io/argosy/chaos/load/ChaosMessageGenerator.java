@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /** Sends a mix of message kinds at a fixed rate and records the outcome of each send. */
-final class ChaosMessageGenerator implements AutoCloseable {
+final class ChaosMessageGenerator {
 
     /** The message groups in use at a time. They are few, so that messages queue up within each. */
     private static final int ACTIVE_MESSAGE_GROUPS = 40;
@@ -280,11 +280,5 @@ final class ChaosMessageGenerator implements AutoCloseable {
         } catch (TimeoutException e) {
             throw new IllegalStateException(inFlightSends.getUnarrivedParties() + " sends have no outcome", e);
         }
-    }
-
-    @Override
-    public void close() {
-        scheduler.shutdownNow();
-        client.close();
     }
 }

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** The producer operations that a chaos run needs, implemented once per client library. */
-interface ChaosProducer extends AutoCloseable {
+interface ChaosProducer {
 
     /**
      * The location of a stored message.
@@ -46,7 +46,4 @@ interface ChaosProducer extends AutoCloseable {
 
     /** Returns whether the failure guarantees that the message was not stored. */
     boolean isDefinitelyNotStored(Throwable failure);
-
-    @Override
-    void close();
 }

@@ -1,6 +1,5 @@
 package io.argosy.chaos.load;
 
-import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosMessageKind;
@@ -24,12 +23,10 @@ import picocli.CommandLine.Option;
 /**
  * A client process of a chaos run. It reads one command per line from standard input: {@code silence} pauses sending,
  * {@code speak} resumes it, and {@code settle} stops it and prints {@code settled} when all sends have completed. The
- * process exits at the end of its input.
+ * process halts at the end of its input. It does not close its clients, which would wait for their long polls.
  */
 @Command(name = "load")
 public final class LoadMain implements Callable<Integer> {
-
-    private static final long CLOSE_TIMEOUT_MILLIS = 10_000;
 
     @Option(names = "--official", description = "Use the RocketMQ gRPC client instead of the Argosy Java client")
     private boolean useRocketMq;
@@ -62,7 +59,7 @@ public final class LoadMain implements Callable<Integer> {
     private boolean slowConsumers;
 
     public static void main(String[] args) {
-        System.exit(new CommandLine(new LoadMain()).execute(args));
+        Runtime.getRuntime().halt(new CommandLine(new LoadMain()).execute(args));
     }
 
     /** Halts this process after an error that no injected fault explains. The runner then fails the test. */
@@ -75,57 +72,38 @@ public final class LoadMain implements Callable<Integer> {
         Runtime.getRuntime().halt(70);
     }
 
-    /** Halts this JVM after a timeout, because closing the clients can be slow once the cluster has stopped. */
-    private static void scheduleJvmHalt() {
-        Thread halting = new Thread(
-                () -> {
-                    PollingWaiter.pause(CLOSE_TIMEOUT_MILLIS);
-                    Runtime.getRuntime().halt(0);
-                },
-                "halt");
-        halting.setDaemon(true);
-        halting.start();
-    }
-
     @Override
-    @SuppressWarnings("try") // The consumers run in the background until they are closed.
     public Integer call() throws Exception {
-        try (HistoryEventWriter log = new HistoryEventWriter(facts)) {
-            DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, slowConsumers);
-            LongConsumer committing = id -> log.add(HistoryEvent.transactionCommitStarted(id, System.nanoTime()));
-            Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
-            if (useRocketMq) {
-                RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
-                try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, recorder, joined)) {
-                    return send(new RocketMqChaosProducer(client, committing), log, recorder);
-                }
-            }
-            try (ArgosyClient client =
-                            ArgosyClient.builder().endpoints(endpoints).build();
-                    ArgosyChaosConsumers consumers = new ArgosyChaosConsumers(client, recorder, number, seed, joined)) {
-                return send(new ArgosyChaosProducer(client, committing), log, recorder);
-            }
-        }
-    }
-
-    private int send(ChaosProducer sending, HistoryEventWriter log, DeliveryEventRecorder recorder) throws Exception {
+        HistoryEventWriter log = new HistoryEventWriter(facts);
+        DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, slowConsumers);
+        ChaosMessageGenerator sender = new ChaosMessageGenerator(
+                startClients(recorder), number, log, new Random(seed), EnumSet.copyOf(sorts), rate, messageGroups);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        try (ChaosMessageGenerator sender = new ChaosMessageGenerator(
-                sending, number, log, new Random(seed), EnumSet.copyOf(sorts), rate, messageGroups)) {
-            for (String word = input.readLine(); word != null; word = input.readLine()) {
-                switch (word) {
-                    case "silence" -> sender.setPaused(true);
-                    case "speak" -> sender.setPaused(false);
-                    case "settle" -> {
-                        recorder.stopSlowProcessing();
-                        sender.stopAndAwait();
-                        System.out.println("settled");
-                    }
-                    default -> throw new IllegalArgumentException("unknown command " + word);
+        for (String word = input.readLine(); word != null; word = input.readLine()) {
+            switch (word) {
+                case "silence" -> sender.setPaused(true);
+                case "speak" -> sender.setPaused(false);
+                case "settle" -> {
+                    recorder.stopSlowProcessing();
+                    sender.stopAndAwait();
+                    System.out.println("settled");
                 }
+                default -> throw new IllegalArgumentException("unknown command " + word);
             }
-            scheduleJvmHalt();
         }
         return 0;
+    }
+
+    private ChaosProducer startClients(DeliveryEventRecorder recorder) throws Exception {
+        LongConsumer committing = id -> recorder.add(HistoryEvent.transactionCommitStarted(id, System.nanoTime()));
+        Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
+        if (useRocketMq) {
+            RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
+            new RocketMqChaosConsumers(recorder).join(client, joined);
+            return new RocketMqChaosProducer(client, committing);
+        }
+        ArgosyClient client = ArgosyClient.builder().endpoints(endpoints).build();
+        new ArgosyChaosConsumers(client, recorder, number).join(joined, seed);
+        return new ArgosyChaosProducer(client, committing);
     }
 }

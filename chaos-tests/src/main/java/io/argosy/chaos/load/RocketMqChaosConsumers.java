@@ -3,11 +3,7 @@ package io.argosy.chaos.load;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.ChaosConsumerGroup;
-import java.io.Closeable;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
@@ -22,7 +18,7 @@ import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 
 /** Runs the chaos consumers that use the RocketMQ gRPC client. */
-final class RocketMqChaosConsumers implements AutoCloseable {
+final class RocketMqChaosConsumers {
 
     private static final Duration AWAIT_DURATION = Duration.ofSeconds(2);
     private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
@@ -36,23 +32,23 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private static final int RECEIVERS = 16;
 
     private final DeliveryEventRecorder recorder;
-    private final List<Closeable> consumers = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private volatile boolean closed;
 
-    RocketMqChaosConsumers(RocketMqClientFactory client, DeliveryEventRecorder recorder, Set<ChaosConsumerGroup> groups)
-            throws ClientException {
+    RocketMqChaosConsumers(DeliveryEventRecorder recorder) {
         this.recorder = recorder;
+    }
+
+    /** Starts consumers that run until the process exits. Consumer groups meant for other clients are ignored. */
+    void join(RocketMqClientFactory client, Set<ChaosConsumerGroup> groups) throws ClientException {
         for (ChaosConsumerGroup group : groups) {
             if (group == ChaosConsumerGroup.OFFICIAL || group == ChaosConsumerGroup.OFFICIAL_ORDERED) {
                 MessageListener listener =
                         view -> tryProcess(group, view, 50) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
-                consumers.add(ClientStartupRetrier.retry(() ->
-                        client.pushConsumer(group.groupName(), group.topic().topicName(), listener)));
+                ClientStartupRetrier.retry(() ->
+                        client.pushConsumer(group.groupName(), group.topic().topicName(), listener));
             } else if (group == ChaosConsumerGroup.OFFICIAL_SIMPLE) {
                 SimpleConsumer consumer = ClientStartupRetrier.retry(() ->
                         client.simpleConsumer(group.groupName(), group.topic().topicName(), AWAIT_DURATION));
-                consumers.add(consumer);
                 for (int i = 0; i < RECEIVERS; i++) {
                     threads.execute(() -> receive(group, consumer));
                 }
@@ -96,7 +92,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     }
 
     private void receive(ChaosConsumerGroup group, SimpleConsumer consumer) {
-        while (!closed) {
+        while (true) {
             try {
                 receiveBatch(group, consumer);
             } catch (ClientException | RuntimeException e) {
@@ -130,18 +126,5 @@ final class RocketMqChaosConsumers implements AutoCloseable {
                 held.add(messageGroup);
             }
         }
-    }
-
-    @Override
-    public void close() {
-        closed = true;
-        for (Closeable consumer : consumers) {
-            try {
-                consumer.close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        threads.shutdown();
     }
 }

@@ -9,8 +9,6 @@ import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
 import io.argosy.chaos.history.TestMessageBody;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -124,15 +122,5 @@ final class RocketMqChaosProducer implements ChaosProducer {
     @Override
     public boolean isDefinitelyNotStored(Throwable failure) {
         return false;
-    }
-
-    @Override
-    public void close() {
-        blockingExecutor.shutdownNow();
-        try {
-            producer.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }
