@@ -2,15 +2,20 @@ package io.argosy.chaos;
 
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The chaos scenarios for transactions, delayed messages and message groups. */
 @LongRun
 class DeliveryChaosIT {
 
+    static List<String> scenarios() {
+        return ChaosPart.DELIVERY.scenarios(LongRun.RELEASE);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"S7", "S13", "S14"})
+    @MethodSource("scenarios")
     void noGuaranteeIsViolated(String scenario) throws IOException {
         ChaosScenarioRunner.assertNoViolation(scenario);
     }

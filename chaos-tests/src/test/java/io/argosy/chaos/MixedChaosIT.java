@@ -2,15 +2,20 @@ package io.argosy.chaos;
 
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The chaos scenarios that combine process, network and disk faults. */
+/** The chaos scenarios that combine faults of different kinds. */
 @LongRun
 class MixedChaosIT {
 
+    static List<String> scenarios() {
+        return ChaosPart.MIXED.scenarios(LongRun.RELEASE);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"S8", "S11"})
+    @MethodSource("scenarios")
     void noGuaranteeIsViolated(String scenario) throws IOException {
         ChaosScenarioRunner.assertNoViolation(scenario);
     }

@@ -2,15 +2,20 @@ package io.argosy.chaos;
 
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The chaos scenarios with changing majorities, lost majorities and mixed releases. */
+/** The chaos scenarios that cut the power of replicas and mix releases. */
 @LongRun
 class QuorumChaosIT {
 
+    static List<String> scenarios() {
+        return ChaosPart.QUORUM.scenarios(LongRun.RELEASE);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"S6", "S9", "S12"})
+    @MethodSource("scenarios")
     void noGuaranteeIsViolated(String scenario) throws IOException {
         ChaosScenarioRunner.assertNoViolation(scenario);
     }

@@ -45,12 +45,15 @@ public final class ChaosRun implements Callable<Integer> {
     @Option(names = "--seconds", defaultValue = "300", description = "Seconds for which faults are injected")
     private int seconds;
 
+    @Mixin
+    private FaultSelection faultSelection = new FaultSelection();
+
     @Option(
-            names = "--faults",
+            names = "--argosy-client-only",
             hidden = true,
-            defaultValue = "${env:CHAOS_FAULTS:-1000}",
-            description = "For the smoke test: use only this many of the scenario's faults, counted from its first")
-    private int faultsMax;
+            defaultValue = "${env:CHAOS_ARGOSY_CLIENT_ONLY:-false}",
+            description = "For the smoke test: omit the RocketMQ gRPC client, as the packages do")
+    private boolean argosyClientOnly;
 
     @Option(names = "--server-java-options", hidden = true, description = "Additional JVM flags for the servers")
     private String serverJavaOptions = System.getenv().getOrDefault("ARGOSY_JAVA_OPTS", "");
@@ -149,7 +152,14 @@ public final class ChaosRun implements Callable<Integer> {
             // If a bug was deliberately added to the broker, messages are expected to be lost, so wait only briefly for
             // the final deliveries.
             ChaosRunExecutor.RunOptions orders = new ChaosRunExecutor.RunOptions(
-                    scenario, seconds, faultsMax, rate, seed, planted.isEmpty(), clusterOptions.home());
+                    scenario,
+                    seconds,
+                    faultSelection,
+                    rate,
+                    seed,
+                    planted.isEmpty(),
+                    argosyClientOnly,
+                    clusterOptions.home());
             ChaosRunResult outcome = new ChaosRunExecutor(cluster, earlier, links, tailer, orders, out).run();
             report(outcome, tailer, directory);
             return outcome;

@@ -54,7 +54,6 @@ final class ChaosRunExecutor {
 
     /**
      * @param durationSeconds how long to inject faults; each fault is injected at least once regardless
-     * @param faultsMax how many of the scenario's faults to use, counted from its first
      * @param messagesPerSecond the number of messages per second
      * @param seed determines the order and targets of the faults
      * @param slowConsumers whether to use the full timeout for the final deliveries
@@ -63,10 +62,11 @@ final class ChaosRunExecutor {
     record RunOptions(
             ChaosScenario scenario,
             int durationSeconds,
-            int faultsMax,
+            FaultSelection faultSelection,
             int messagesPerSecond,
             long seed,
             boolean slowConsumers,
+            boolean argosyClientOnly,
             Path argosyHome) {}
 
     private final ProcessCluster cluster;
@@ -124,7 +124,7 @@ final class ChaosRunExecutor {
                 scenario.messageKinds(),
                 groups,
                 scenario.argosyClientCount(),
-                hasRocketMqClient(),
+                !options.argosyClientOnly && hasRocketMqClient(),
                 node,
                 scenario.messageGroupCount(),
                 scenario.hasSlowConsumers());
@@ -147,15 +147,16 @@ final class ChaosRunExecutor {
                     throw new IllegalStateException("this scenario needs the RocketMQ gRPC client");
                 }
                 awaitFirstSends(client, clients, groups);
-                List<ChaosFault> faults = scenario.faults(cluster, oldReleaseCluster).stream()
-                        .limit(options.faultsMax)
-                        .toList();
+                List<ChaosFault> faults =
+                        options.faultSelection.select(scenario, each -> each.faults(cluster, oldReleaseCluster));
                 injectFaults(new ChaosFaultSchedule(faults, options.seed, scenario.hasRandomFaultOrder()), context);
                 scenario.stepAfterAllFaults(cluster).ifPresent(fault -> injectFaults(fault, context));
+                printPhase("waiting for the last deliveries");
                 clients.stopAndAwait();
                 awaitDeliveries(groups, reading);
                 clients.requireAlive();
             }
+            printPhase("comparing the queues of all replicas");
             // All consumers have stopped, so the history now contains every delivery.
             tailer.catchUp();
             reading.readNewMessages();
@@ -190,6 +191,10 @@ final class ChaosRunExecutor {
                 logs,
                 abortReason,
                 work.withRocketMqClient());
+    }
+
+    private void printPhase(String phase) {
+        out.printf(Locale.ROOT, "%12d s  %s%n", tailer.history().millisSinceRunStart(System.nanoTime()) / 1000, phase);
     }
 
     /**
