@@ -19,8 +19,9 @@ class SoakIT {
         Path directory = TestCluster.workPath("soak");
         String arguments = "--minutes 2 --warm-up 60 --rate 5000 --log-size 512 --trims 3";
 
-        ChaosScenarioRunner.assertScriptSucceeds("scripts/soak.sh", arguments, directory, Map.of());
+        String output = ChaosScenarioRunner.assertScriptSucceeds("scripts/soak.sh", arguments, directory, Map.of());
 
+        assertThat(output).containsPattern("heap of a stalled push consumer .* for \\d{4,} messages");
         assertThat(Files.readAllLines(directory.resolve("soak.csv"))).hasSizeGreaterThan(10);
         assertThat(directory.resolve("soak.svg"))
                 .content()

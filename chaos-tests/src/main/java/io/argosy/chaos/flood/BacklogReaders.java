@@ -1,7 +1,6 @@
 package io.argosy.chaos.flood;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.argosy.chaos.ClientProgram;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RemotingProgramCommand;
@@ -14,10 +13,6 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.Writer;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -153,49 +148,36 @@ record BacklogReaders(ProcessCluster cluster, Path argosyHome, FloodHistoryCheck
 
     private void readWithRemoting(List<Subscription> subscriptions) throws Exception {
         Path directory = cluster.directory().toAbsolutePath();
-        Process process = RemotingProgramCommand.processBuilder(argosyHome, directory, cluster.endpoints())
-                .redirectError(
-                        Redirect.appendTo(directory.resolve("logs/remoting.log").toFile()))
-                .start();
-        Future<?> output = runInThread(() -> recordDeliveries(process, subscriptions));
-        try {
-            try (Writer commands = process.outputWriter(UTF_8)) {
-                for (Subscription subscription : subscriptions) {
-                    commands.write("orderly\t" + subscription.group() + "\t" + subscription.topic() + "\n");
-                }
-                commands.flush();
-                for (BooleanSupplier reading = keepReadingCondition(subscriptions);
-                        reading.getAsBoolean() && !output.isDone(); ) {
-                    PollingWaiter.pause(200);
-                }
-                // Closing a consumer commits its offsets. The program exits at the end of its input.
-                commands.write("close\n");
+        try (ClientProgram program = new ClientProgram(
+                RemotingProgramCommand.processBuilder(argosyHome, directory, cluster.endpoints()),
+                directory.resolve("logs/remoting.log"),
+                words -> recordDelivery(words, subscriptions))) {
+            subscriptions.forEach(each -> program.sendCommand("orderly", each.group(), each.topic()));
+            BooleanSupplier reading = keepReadingCondition(subscriptions);
+            while (reading.getAsBoolean() && !program.output().isDone()) {
+                PollingWaiter.pause(200);
             }
-            output.get(IDLE_TIME_MAX.toSeconds(), TimeUnit.SECONDS);
-        } finally {
-            process.destroyForcibly();
+            // Closing a consumer commits its offsets.
+            program.sendCommand("close");
+            program.endInput();
+            program.output().get(IDLE_TIME_MAX.toSeconds(), TimeUnit.SECONDS);
         }
         subscriptions.forEach(checker::onConsumerFinished);
     }
 
-    private void recordDeliveries(Process process, List<Subscription> subscriptions) throws IOException {
-        try (BufferedReader lines = process.inputReader(UTF_8)) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                String[] words = line.split("\t", -1);
-                if (words[0].equals("> failed")) {
-                    throw new IOException("the remoting client has failed: " + line);
-                }
-                if (words[0].equals("> got")) {
-                    checker.onReceived(
-                            subscriptions.stream()
-                                    .filter(subscription -> subscription.group().equals(words[1]))
-                                    .findFirst()
-                                    .orElseThrow(),
-                            HexFormat.of().parseHex(words[10].substring("body=".length())),
-                            Optional.of(new Position(Integer.parseInt(words[4]), Long.parseLong(words[5]))),
-                            true);
-                }
-            }
+    private void recordDelivery(String[] words, List<Subscription> subscriptions) {
+        if (words[0].equals("> failed")) {
+            throw new IllegalStateException("the remoting client has failed: " + String.join(" ", words));
+        }
+        if (words[0].equals("> got")) {
+            checker.onReceived(
+                    subscriptions.stream()
+                            .filter(subscription -> subscription.group().equals(words[1]))
+                            .findFirst()
+                            .orElseThrow(),
+                    HexFormat.of().parseHex(words[10].substring("body=".length())),
+                    Optional.of(new Position(Integer.parseInt(words[4]), Long.parseLong(words[5]))),
+                    true);
         }
     }
 }

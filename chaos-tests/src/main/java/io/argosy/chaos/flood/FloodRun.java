@@ -4,13 +4,12 @@ import static io.argosy.chaos.flood.FloodWorkload.FLOOD_TOPIC;
 import static io.argosy.chaos.flood.FloodWorkload.QUIET_TOPIC;
 import static io.argosy.chaos.flood.FloodWorkload.RESERVED_SPACE_TOPIC;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.LeaderKillOptions;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RunDirectoryCleaner;
+import io.argosy.chaos.ScenarioReport;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.history.AnomalyCollector;
 import io.argosy.chaos.history.FloodHistoryChecker;
@@ -51,15 +50,11 @@ public final class FloodRun implements Callable<Integer> {
     private static final Duration SPACE_RELEASE_TIMEOUT = Duration.ofSeconds(60);
 
     private final PrintStream out;
-    private final long startMillis = System.currentTimeMillis();
+    private final ScenarioReport report;
     private final FloodHistoryChecker checker =
             new FloodHistoryChecker(Map.of(RESERVED_SPACE_TOPIC, FloodWorkload.RESERVED_SPACE_BYTES));
     private final List<Integer> members = new ArrayList<>(List.of(1, 2, 3));
 
-    /** Failures other than those that the checker detects. */
-    private final List<String> problems = new ArrayList<>();
-
-    private int leaderKillCount;
     private long floodMessageCount;
 
     @Mixin
@@ -71,6 +66,7 @@ public final class FloodRun implements Callable<Integer> {
     /** @param out the stream for progress and the final result */
     public FloodRun(PrintStream out) {
         this.out = out;
+        this.report = new ScenarioReport(SCENARIO, out);
     }
 
     public static void main(String[] args) {
@@ -114,7 +110,7 @@ public final class FloodRun implements Callable<Integer> {
                 start(cluster);
                 floodAndRead(cluster);
             } catch (ExecutionException | RuntimeException e) {
-                problems.add("the run was aborted: " + e);
+                report.require(false, "the run was aborted: " + e);
             }
             return reportVerdict(cluster.directory());
         }
@@ -143,13 +139,13 @@ public final class FloodRun implements Callable<Integer> {
                 FloodWorkload load = new FloodWorkload(cluster, client, checker, random.split())) {
             load.sendFirstMessages();
             readers.readAll("first", "second");
-            print("all consumer groups have read the first messages and stopped");
+            report.print("all consumer groups have read the first messages and stopped");
 
             load.start(options.rate());
             injectFaults(cluster, load, random);
             load.finish();
             floodMessageCount = load.floodMessageCount();
-            print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.logFillRatio()));
+            report.print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.logFillRatio()));
             checkMessagesSavedFromRetention(cluster);
 
             readFromReplica(cluster, readers, members.get(0), "first");
@@ -173,8 +169,10 @@ public final class FloodRun implements Callable<Integer> {
         cluster.replaceReplica(follower, NEW_REPLICA);
         members.remove(Integer.valueOf(follower));
         members.add(NEW_REPLICA);
-        print("replaced replica " + follower + " with replica " + NEW_REPLICA);
-        require(cluster.readLog(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
+        report.countFault("MEMBERS");
+        report.print("replaced replica " + follower + " with replica " + NEW_REPLICA);
+        report.require(
+                cluster.readLog(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
 
         do {
             load.awaitLogFilledTimes(load.logFillRatio() + 0.2 + random.nextDouble(0.5));
@@ -186,8 +184,8 @@ public final class FloodRun implements Callable<Integer> {
     private void killLeader(ProcessCluster cluster, FloodWorkload load) {
         int leader = cluster.awaitReadyLeader(members);
         cluster.kill(leader);
-        leaderKillCount++;
-        print(String.format(
+        report.countLeaderKill();
+        report.print(String.format(
                 Locale.ROOT, "killed the leader, replica %d, after %.1f fills", leader, load.logFillRatio()));
         cluster.restart(leader);
         PollingWaiter.await("replica " + leader + " is ready", () -> cluster.isReady(leader));
@@ -195,14 +193,14 @@ public final class FloodRun implements Callable<Integer> {
 
     /** Ensures that the run has tested what it is meant to test. */
     private void checkMessagesSavedFromRetention(ProcessCluster cluster) {
-        require(
+        report.require(
                 checker.hasFilledReservedSpace(RESERVED_SPACE_TOPIC),
                 "no send to " + RESERVED_SPACE_TOPIC + " was rejected");
         int leader = cluster.awaitReadyLeader(members);
         for (String topic : List.of(QUIET_TOPIC, RESERVED_SPACE_TOPIC)) {
             long bytes = bytesSavedFromRetention(cluster, leader, topic);
-            print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
-            require(bytes > 0, "no message of " + topic + " was saved");
+            report.print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
+            report.require(bytes > 0, "no message of " + topic + " was saved");
         }
     }
 
@@ -216,19 +214,20 @@ public final class FloodRun implements Callable<Integer> {
         });
         long term = cluster.term(replica);
         readers.readAll(groups);
-        require(cluster.term(replica) == term, "replica " + replica + " lost its leadership while consumers read");
-        print("the " + groups + " consumer groups have read from replica " + replica);
+        report.require(
+                cluster.term(replica) == term, "replica " + replica + " lost its leadership while consumers read");
+        report.print("the " + groups + " consumer groups have read from replica " + replica);
     }
 
     private void checkThatSpaceIsReleased(ProcessCluster cluster, FloodWorkload load) {
         Predicate<Integer> hasReleased = id -> bytesSavedFromRetention(cluster, id, QUIET_TOPIC)
                         + bytesSavedFromRetention(cluster, id, RESERVED_SPACE_TOPIC)
                 == 0;
-        require(
+        report.require(
                 PollingWaiter.waitUntil(
                         SPACE_RELEASE_TIMEOUT, () -> members.stream().allMatch(hasReleased)),
                 "saved messages were not released after all consumer groups had read them");
-        require(
+        report.require(
                 PollingWaiter.waitUntil(SPACE_RELEASE_TIMEOUT, load::isReservedTopicWritable),
                 RESERVED_SPACE_TOPIC + " rejects sends after all consumer groups have read it");
     }
@@ -244,20 +243,6 @@ public final class FloodRun implements Callable<Integer> {
                 .sum();
     }
 
-    private void require(boolean holds, String problem) {
-        if (!holds) {
-            problems.add(problem);
-        }
-    }
-
-    private void print(String text) {
-        out.printf(Locale.ROOT, "%4d s  %s%n", elapsedSeconds(), text);
-    }
-
-    private long elapsedSeconds() {
-        return (System.currentTimeMillis() - startMillis) / 1000;
-    }
-
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
     private boolean reportVerdict(Path directory) throws IOException {
         Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
@@ -271,20 +256,8 @@ public final class FloodRun implements Callable<Integer> {
                 checker.redeliveries(),
                 violations.isEmpty() ? "none" : violations);
         checker.anomalies().examples().forEach(example -> out.println(example.kind() + ": " + example.description()));
-        problems.forEach(out::println);
-        boolean passed = violations.isEmpty() && problems.isEmpty();
-        out.println(passed ? "PASSED" : "FAILED");
-
         long stored = floodMessageCount + checker.acknowledgedCount();
-        ObjectMapper mapper = new ObjectMapper();
-        ObjectNode result = mapper.createObjectNode().put("scenario", SCENARIO).put("seed", options.seed());
-        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", leaderKillCount);
-        result.putPOJO("anomalies", violations);
-        result.putObject("faults").put("KILL", leaderKillCount).put("MEMBERS", 1);
-        ObjectNode totals = result.putObject("totals").put("sent", stored).put("stored", stored);
-        totals.put("again", checker.redeliveries()).put("unknown", 0);
-        mapper.writerWithDefaultPrettyPrinter()
-                .writeValue(directory.resolve("result.json").toFile(), result);
-        return passed;
+        var totals = new ScenarioReport.Totals(stored, stored, checker.redeliveries(), 0);
+        return report.finish(directory, options.seed(), violations, totals);
     }
 }

@@ -3,14 +3,13 @@ package io.argosy.chaos.groups;
 import static io.argosy.chaos.groups.BrokerGroupHistoryChecker.STALE_ROUTE_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RunDirectoryCleaner;
+import io.argosy.chaos.ScenarioReport;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
 import io.argosy.client.ArgosyClient;
@@ -58,10 +57,7 @@ public final class GroupsRun implements Callable<Integer> {
     private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(3);
 
     private final PrintStream out;
-    private final long startMillis = System.currentTimeMillis();
-
-    /** Failures other than those that {@link BrokerGroupHistoryChecker} detects. */
-    private final List<String> problems = new ArrayList<>();
+    private final ScenarioReport report;
 
     @Mixin
     private TestClusterOptions clusterOptions = new TestClusterOptions();
@@ -97,6 +93,7 @@ public final class GroupsRun implements Callable<Integer> {
     /** @param out the stream for progress and the final result */
     public GroupsRun(PrintStream out) {
         this.out = out;
+        this.report = new ScenarioReport("S15", out);
     }
 
     public static void main(String[] args) {
@@ -128,7 +125,7 @@ public final class GroupsRun implements Callable<Integer> {
         Set<ConsumerType> readers = EnumSet.allOf(ConsumerType.class);
         if (!RemotingProgramCommand.isAvailable(clusterOptions.home())) {
             readers.remove(ConsumerType.CLASSIC);
-            print("SKIPPED: the remoting client, whose libraries scripts/verify.sh fetches");
+            report.print("SKIPPED: the remoting client, whose libraries scripts/verify.sh fetches");
         }
         BrokerGroupHistoryChecker checker = new BrokerGroupHistoryChecker(readers, gapMillisMax);
         try (ArgosyClient client =
@@ -142,7 +139,7 @@ public final class GroupsRun implements Callable<Integer> {
             if (NodeJsScriptRunner.canRun(clusterOptions.home())) {
                 load.startNodeJsSender(clusterOptions.home());
             } else {
-                print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
+                report.print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
             }
             load.startArgosyClients(client);
             load.startGrpcClients();
@@ -186,18 +183,21 @@ public final class GroupsRun implements Callable<Integer> {
     private void killGroup(ProcessCluster group, String name, BrokerGroupHistoryChecker checker) {
         checker.onKillStarted(System.currentTimeMillis());
         group.kill(1);
+        report.countFault("KILL");
         checker.onGroupDown(System.currentTimeMillis());
-        print(name + " is killed");
+        report.print(name + " is killed");
         PollingWaiter.pause(1_000L * Math.max(GROUP_OUTAGE_SECONDS_MIN, seconds));
         group.restart(1);
         long back = System.currentTimeMillis();
         checker.onGroupUp(back);
-        print(name + " is back");
+        report.print(name + " is back");
         if (PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> allConsumedBefore(checker, back))) {
-            print("all that was sent until then is read");
+            report.print("all that was sent until then is read");
         } else {
-            problems.add("what was sent before " + name + " was back was not read within " + RECEIVE_TIMEOUT.toSeconds()
-                    + " s");
+            report.require(
+                    false,
+                    "what was sent before " + name + " was back was not read within " + RECEIVE_TIMEOUT.toSeconds()
+                            + " s");
         }
     }
 
@@ -210,10 +210,10 @@ public final class GroupsRun implements Callable<Integer> {
             throws IOException {
         tools.runCli("topic", "create", BACKLOG_TOPIC, "--queues", "8", "--broker-group", name);
         List<Transaction> open = sendBacklog(client, checker);
-        print(tools.runCli("broker-group", "drain", name).strip());
+        report.print(tools.runCli("broker-group", "drain", name));
         long drainedMillis = System.currentTimeMillis();
         checker.onGroupDrained(name, drainedMillis);
-        print(tools.runCli("broker-group", "list").strip());
+        report.print(tools.runCli("broker-group", "list"));
         String[] remove = withTimeoutOption("broker-group", "remove", name, "--yes");
         expectExitCode(EXIT_REJECTED, "the first remove", tools.cliResult(remove));
 
@@ -240,6 +240,7 @@ public final class GroupsRun implements Callable<Integer> {
             return last[0].exitCode() != EXIT_REJECTED;
         });
         expectExitCode(0, "the last remove", last[0]);
+        report.countFault("MEMBERS");
     }
 
     /** Sends normal, delayed and half messages to a topic without consumers, and returns the open transactions. */
@@ -259,7 +260,7 @@ public final class GroupsRun implements Callable<Integer> {
         for (int i = 0; i < TRANSACTIONS; i++) {
             open.add(producer.sendInTransaction(Message.of(BACKLOG_TOPIC, ("transaction-" + i).getBytes(UTF_8))));
         }
-        print(String.format(
+        report.print(String.format(
                 Locale.ROOT,
                 "%,d unread messages, %,d delayed ones, %d open transactions",
                 unread,
@@ -283,18 +284,10 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     private void expectExitCode(int exitCode, String what, ScriptResult result) {
-        print(what + " ends with " + result.exitCode() + ": " + result.output().strip());
-        if (result.exitCode() != exitCode) {
-            problems.add(what + " ended with " + result.exitCode() + ", not with " + exitCode);
-        }
-    }
-
-    private void print(String text) {
-        out.printf(Locale.ROOT, "%4d s  %s%n", seconds(), text.replace("\n", "\n        "));
-    }
-
-    private long seconds() {
-        return (System.currentTimeMillis() - startMillis) / 1000;
+        report.print(what + " ends with " + result.exitCode() + ": "
+                + result.output().strip());
+        report.require(
+                result.exitCode() == exitCode, what + " ended with " + result.exitCode() + ", not with " + exitCode);
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
@@ -316,19 +309,10 @@ public final class GroupsRun implements Callable<Integer> {
                 verdict.lateSendsToDrainedGroup(),
                 verdict.anomalies().isEmpty() ? "none" : verdict.anomalies());
         verdict.violationExamples().forEach(out::println);
-        problems.forEach(out::println);
-        boolean passed = verdict.passed() && problems.isEmpty();
-        out.println(passed ? "PASSED" : "FAILED");
+        report.require(verdict.passed(), "the history of the clients violates the rules of this scenario");
         long stored = checker.ackedCount();
-        ObjectMapper mapper = new ObjectMapper();
-        ObjectNode result = mapper.createObjectNode().put("scenario", "S15").put("seed", seed);
-        result.put("passed", passed).put("seconds", seconds()).put("failovers", 0);
-        result.putPOJO("anomalies", verdict.anomalies());
-        result.putObject("faults").put("KILL", 1).put("MEMBERS", 1);
-        ObjectNode totals = result.putObject("totals").put("sent", stored + verdict.failedSends());
-        totals.put("stored", stored).put("again", verdict.duplicates()).put("unknown", verdict.failedSends());
-        mapper.writerWithDefaultPrettyPrinter()
-                .writeValue(directory.resolve("result.json").toFile(), result);
-        return passed;
+        long failed = verdict.failedSends();
+        var totals = new ScenarioReport.Totals(stored + failed, stored, verdict.duplicates(), failed);
+        return report.finish(directory, seed, verdict.anomalies(), totals);
     }
 }

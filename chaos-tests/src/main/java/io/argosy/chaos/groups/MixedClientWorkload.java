@@ -2,6 +2,7 @@ package io.argosy.chaos.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.argosy.chaos.ClientProgram;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.RemotingProgramCommand;
@@ -12,13 +13,12 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
-import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.Writer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -43,26 +43,9 @@ final class MixedClientWorkload implements AutoCloseable {
     private final long sendIntervalMillis;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final List<Thread> senders = new ArrayList<>();
-    private final List<ClientProcess> clientProcesses = new ArrayList<>();
+    private final List<ClientProgram> clientProcesses = new ArrayList<>();
     private final List<Closeable> grpcClients = new ArrayList<>();
-    private Optional<ClientProcess> nodeJsClient = Optional.empty();
-
-    /** A client in a child process, which reads commands and reports events, one per line. */
-    private static final class ClientProcess {
-        private final Process process;
-        private final Writer commandWriter;
-        private volatile boolean stopped;
-
-        ClientProcess(Process process) {
-            this.process = process;
-            this.commandWriter = process.outputWriter(UTF_8);
-        }
-
-        void sendCommand(String... words) throws IOException {
-            commandWriter.write(String.join("\t", words) + "\n");
-            commandWriter.flush();
-        }
-    }
+    private Optional<ClientProgram> nodeJsClient = Optional.empty();
 
     /** @param rate the maximum number of messages per second for each client */
     MixedClientWorkload(BrokerGroupHistoryChecker checker, String endpoints, Path directory, int rate) {
@@ -151,61 +134,49 @@ final class MixedClientWorkload implements AutoCloseable {
      */
     void restartNodeJsClient(Path home) throws IOException {
         if (nodeJsClient.isPresent()) {
-            ClientProcess old = nodeJsClient.get();
+            ClientProgram old = nodeJsClient.get();
             old.sendCommand("stop");
-            PollingWaiter.await("the Node.js client stops sending", () -> old.stopped);
-            old.process.destroyForcibly();
+            PollingWaiter.await("the Node.js client stops sending", old::hasStoppedSending);
+            old.close();
             clientProcesses.remove(old);
             startNodeJsSender(home);
         }
     }
 
     void startRemotingClients(Path home) throws IOException {
-        ClientProcess program = start(
+        ClientProgram program = start(
                 "classic",
                 RemotingProgramCommand.processBuilder(home, directory, endpoints, "-Dpause=" + sendIntervalMillis));
         program.sendCommand("consume", "classic", TOPIC);
         program.sendCommand("load", "plain", "senders", TOPIC);
     }
 
-    private ClientProcess start(String name, ProcessBuilder command) throws IOException {
-        ClientProcess program = new ClientProcess(
-                command.redirectError(directory.resolve("logs/" + name + ".log").toFile())
-                        .start());
+    private ClientProgram start(String name, ProcessBuilder command) throws IOException {
+        ClientProgram program = new ClientProgram(command, directory.resolve("logs/" + name + ".log"), words -> {
+            switch (words[0]) {
+                case "> acked" -> checker.onSendAcked(name, words[2], System.currentTimeMillis());
+                case "> refused", "> failed" -> checker.onSendFailed(name, String.join(" ", words));
+                case "> got" -> checker.onConsumed(ConsumerType.CLASSIC, words[2]);
+                default -> {}
+            }
+        });
+        var unused = program.output().whenComplete((nothing, failure) -> {
+            if (!program.hasStoppedSending()) {
+                checker.onSendFailed(name, Objects.toString(failure, "the client has exited"));
+            }
+        });
         clientProcesses.add(program);
-        Thread thread = new Thread(() -> readOutput(name, program), "lines of " + name);
-        thread.setDaemon(true);
-        thread.start();
         return program;
     }
 
-    private void readOutput(String name, ClientProcess program) {
-        try (BufferedReader lines = program.process.inputReader(UTF_8)) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                String[] words = line.split("\t", -1);
-                switch (words[0]) {
-                    case "> acked" -> checker.onSendAcked(name, words[2], System.currentTimeMillis());
-                    case "> refused", "> failed" -> checker.onSendFailed(name, line);
-                    case "> got" -> checker.onConsumed(ConsumerType.CLASSIC, words[2]);
-                    case "> stopped" -> program.stopped = true;
-                    default -> {} // Ignore output from the client library.
-                }
-            }
-        } catch (IOException e) {
-            if (!program.stopped) {
-                checker.onSendFailed(name, "its output cannot be read: " + e);
-            }
-        }
-    }
-
     /** Stops the producers and waits until every send has completed. Consumers keep running. */
-    void stopSending() throws IOException, InterruptedException {
+    void stopSending() throws InterruptedException {
         stopping.set(true);
-        for (ClientProcess program : clientProcesses) {
+        for (ClientProgram program : clientProcesses) {
             program.sendCommand("stop");
         }
         PollingWaiter.await(
-                "clients stop sending", () -> clientProcesses.stream().allMatch(program -> program.stopped));
+                "clients stop sending", () -> clientProcesses.stream().allMatch(ClientProgram::hasStoppedSending));
         for (Thread sender : senders) {
             sender.join();
         }
@@ -214,7 +185,7 @@ final class MixedClientWorkload implements AutoCloseable {
     @Override
     public void close() throws IOException {
         stopping.set(true);
-        clientProcesses.forEach(program -> program.process.destroyForcibly());
+        clientProcesses.forEach(ClientProgram::close);
         for (Closeable client : grpcClients) {
             client.close();
         }

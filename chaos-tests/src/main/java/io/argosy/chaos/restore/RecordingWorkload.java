@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.RocketMqClientFactory;
+import io.argosy.chaos.load.ClientStartupRetrier;
 import io.argosy.chaos.restore.RecordedMessage.Kind;
 import io.argosy.chaos.restore.RecordedMessage.Request;
 import java.io.IOException;
@@ -69,8 +70,9 @@ final class RecordingWorkload implements AutoCloseable {
         RocketMqClientFactory clients = new RocketMqClientFactory(endpoints, false);
         // Answer the broker's transaction status checks with UNKNOWN, so that a transaction ends only through a commit
         // or rollback that this test has recorded.
-        producer = clients.transactionProducer(TOPIC, message -> TransactionResolution.UNKNOWN);
-        consumer = clients.simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1));
+        producer = ClientStartupRetrier.retry(
+                () -> clients.transactionProducer(TOPIC, message -> TransactionResolution.UNKNOWN));
+        consumer = ClientStartupRetrier.retry(() -> clients.simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1)));
         var unused = threads.scheduleWithFixedDelay(this::sendNext, 0, 1_000_000 / rate, MICROSECONDS);
         for (int i = 0; i < RECEIVERS; i++) {
             unused = threads.scheduleWithFixedDelay(this::receive, 0, 10, MILLISECONDS);

@@ -1,12 +1,11 @@
 package io.argosy.chaos.restore;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.LeaderKillOptions;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ReplicaAdminConnections;
 import io.argosy.chaos.RunDirectoryCleaner;
+import io.argosy.chaos.ScenarioReport;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.history.GuaranteeViolation;
 import io.argosy.chaos.restore.RestoreChecker.Expectation;
@@ -50,10 +49,9 @@ public final class RestoreRun implements Callable<Integer> {
     private static final int VIOLATION_EXAMPLES_MAX = 10;
 
     private final PrintStream out;
-    private final long startMillis = System.currentTimeMillis();
+    private final ScenarioReport report;
     private final Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
     private final Set<Expectation> untestedExpectations = EnumSet.allOf(Expectation.class);
-    private int leaderKillCount;
 
     @Mixin
     private TestClusterOptions clusterOptions = new TestClusterOptions();
@@ -64,6 +62,7 @@ public final class RestoreRun implements Callable<Integer> {
     /** @param out the stream for progress and the final result */
     public RestoreRun(PrintStream out) {
         this.out = out;
+        this.report = new ScenarioReport("S16", out);
     }
 
     public static void main(String[] args) {
@@ -101,11 +100,12 @@ public final class RestoreRun implements Callable<Integer> {
                 restoring.put("ARGOSY_RESTORE_FROM", url);
                 restoring.put("ARGOSY_RESTORE_TO", Instant.ofEpochMilli(time).toString());
                 restore(cluster, cluster.withEnvironment(restoring));
+                report.countFault("RESTORE");
                 check(load.history(), time, RestoredStateReader.read(cluster, awaitLeader(cluster)));
                 cluster.runScript("kill", "all");
             }
             String key = directory.resolve("backup.key").toString();
-            print(cluster.runCli("backup", "verify", "--from", url, "--key-file", key, "--read"));
+            report.print(cluster.runCli("backup", "verify", "--from", url, "--key-file", key, "--read"));
             return reportVerdict(load, directory) ? 0 : 1;
         }
     }
@@ -117,7 +117,7 @@ public final class RestoreRun implements Callable<Integer> {
         cluster.runCli("backup", "enable");
         PollingWaiter.await(
                 "the backup is restorable", () -> backupInfo(cluster).getState() == BackupInfo.State.ARCHIVING);
-        print("the backup is running");
+        report.print("the backup is running");
     }
 
     /**
@@ -132,13 +132,13 @@ public final class RestoreRun implements Callable<Integer> {
         Collections.shuffle(fractions, new Random(random.nextLong()));
         PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(0));
         long firstMillis = System.currentTimeMillis();
-        while (leaderKillCount < LEADER_KILLS_MIN
-                || System.currentTimeMillis() < firstMillis + 1_000L * options.seconds()) {
+        long endMillis = firstMillis + 1_000L * options.seconds();
+        for (int kills = 0; kills < LEADER_KILLS_MIN || System.currentTimeMillis() < endMillis; kills++) {
             PollingWaiter.pause(1_000 + random.nextInt(3_000));
             int leader = awaitLeader(cluster);
             cluster.kill(leader);
-            leaderKillCount++;
-            print("killed the leader, replica " + leader);
+            report.countLeaderKill();
+            report.print("killed the leader, replica " + leader);
             long killedMillis = System.currentTimeMillis();
             cluster.restart(leader);
             PollingWaiter.await("replica " + leader + " is ready", () -> cluster.isReady(leader));
@@ -147,7 +147,7 @@ public final class RestoreRun implements Callable<Integer> {
         long lastMillis = System.currentTimeMillis();
         PollingWaiter.await("the backup catches up", () -> backupInfo(cluster).getArchivedMillis() > lastMillis);
         cluster.runScript("kill", "all");
-        print("killed all replicas");
+        report.print("killed all replicas");
         return fractions.stream()
                 .map(fraction -> firstMillis + (long) (fraction * (lastMillis - firstMillis)))
                 .toList();
@@ -161,21 +161,21 @@ public final class RestoreRun implements Callable<Integer> {
         try {
             PollingWaiter.await("the replicas start", () -> started.isDone() || cluster.isAlive(1));
             String admin = "127.0.0.1:" + (cluster.replicaPort(1) + 2);
-            print(cluster.runCli("backup", "promote", "--admin", admin, "--take-over", "--yes"));
+            report.print(cluster.runCli("backup", "promote", "--admin", admin, "--take-over", "--yes"));
         } finally {
-            started.exceptionally(Throwable::toString).thenAccept(this::print).join();
+            started.exceptionally(Throwable::toString).thenAccept(report::print).join();
         }
         cluster.runCli("topic", "describe", RecordingWorkload.TOPIC);
     }
 
     private void check(Collection<RecordedMessage> history, long timeMillis, RestoredState restored) {
         RestoreChecker.Result result = RestoreChecker.check(history, timeMillis, restored);
-        print("restored to " + Instant.ofEpochMilli(timeMillis) + ": "
+        report.print("restored to " + Instant.ofEpochMilli(timeMillis) + ": "
                 + result.violations().size() + " violations; checked " + result.checkCounts());
         result.violations().stream()
                 .limit(VIOLATION_EXAMPLES_MAX)
                 .forEach(violation ->
-                        print(violation.kind() + ": message " + violation.id() + " " + violation.detail()));
+                        report.print(violation.kind() + ": message " + violation.id() + " " + violation.detail()));
         result.violations().forEach(violation -> violations.merge(violation.kind(), 1L, Long::sum));
         untestedExpectations.removeAll(result.checkCounts().keySet());
     }
@@ -193,14 +193,6 @@ public final class RestoreRun implements Callable<Integer> {
         }
     }
 
-    private void print(String text) {
-        out.printf(Locale.ROOT, "%4d s  %s%n", elapsedSeconds(), text.strip().replace("\n", "\n        "));
-    }
-
-    private long elapsedSeconds() {
-        return (System.currentTimeMillis() - startMillis) / 1000;
-    }
-
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
     private boolean reportVerdict(RecordingWorkload load, Path directory) throws IOException {
         long sent = load.history().size();
@@ -215,23 +207,9 @@ public final class RestoreRun implements Callable<Integer> {
                 stored,
                 load.failedRequests(),
                 violations.isEmpty() ? "none" : violations);
-        if (!untestedExpectations.isEmpty()) {
-            out.println("no restore tested " + untestedExpectations + "; use a higher --rate");
-        }
-        boolean passed = violations.isEmpty() && untestedExpectations.isEmpty();
-        out.println(passed ? "PASSED" : "FAILED");
-        ObjectMapper mapper = new ObjectMapper();
-        ObjectNode result = mapper.createObjectNode().put("scenario", "S16").put("seed", options.seed());
-        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", leaderKillCount);
-        result.putPOJO("anomalies", violations);
-        result.putObject("faults").put("KILL", leaderKillCount).put("RESTORE", RESTORE_COUNT);
-        result.putObject("totals")
-                .put("sent", sent)
-                .put("stored", stored)
-                .put("again", 0)
-                .put("unknown", sent - stored);
-        mapper.writerWithDefaultPrettyPrinter()
-                .writeValue(directory.resolve("result.json").toFile(), result);
-        return passed;
+        report.require(
+                untestedExpectations.isEmpty(), "no restore tested " + untestedExpectations + "; use a higher --rate");
+        var totals = new ScenarioReport.Totals(sent, stored, 0, sent - stored);
+        return report.finish(directory, options.seed(), violations, totals);
     }
 }

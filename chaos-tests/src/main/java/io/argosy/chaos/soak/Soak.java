@@ -114,7 +114,8 @@ public final class Soak implements Callable<Integer> {
         clients.startGrpcClients();
         for (MessageTracker tracker : clients.trackers()) {
             PollingWaiter.await(
-                    "the first message of topic " + tracker.topic(), () -> tracker.completedMessageCount() > 0);
+                    "the first message of topic " + tracker.topic(),
+                    () -> !tracker.completedMessageCounts().containsValue(0L));
         }
         List<ReplicaSample> initial = sampleReplicas();
         clients.startMainLoad(queues, rate, warmUpSeconds * 0.75, unread);
@@ -196,7 +197,8 @@ public final class Soak implements Callable<Integer> {
 
     private static Map<String, Long> completedMessageCounts(SoakClients clients) {
         return clients.trackers().stream()
-                .collect(Collectors.toMap(MessageTracker::topic, MessageTracker::completedMessageCount));
+                .flatMap(tracker -> tracker.completedMessageCounts().entrySet().stream())
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
     private List<ReplicaSample> sampleReplicas() throws IOException {

@@ -1,5 +1,6 @@
 package io.argosy.chaos.soak;
 
+import io.argosy.chaos.ClientProgram;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RemotingProgramCommand;
@@ -13,11 +14,8 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.SendListener;
 import io.argosy.client.SendReceipt;
 import io.argosy.wire.grpc.DaemonThreads;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -25,14 +23,15 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.apache.rocketmq.client.apis.ClientException;
 
-/** The producers and consumers of a soak test. Each consumer group has a tracker of the same name. */
+/** The producers and consumers of a soak test. Each topic has one tracker. */
 final class SoakClients {
 
     private static final String MAIN_TOPIC = "main";
@@ -52,6 +51,7 @@ final class SoakClients {
     private final List<Thread> senders = new ArrayList<>();
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final Recorder latencyMicros = new Recorder(2);
+    private Optional<ClientProgram> remotingProgram = Optional.empty();
     private volatile boolean sending = true;
     private volatile boolean closed;
 
@@ -80,21 +80,21 @@ final class SoakClients {
     }
 
     void startArgosyClients() {
-        MessageTracker tracker = createTopic(new MessageTracker("argosy", 0, true), ORDERING_KEY_COUNT, "normal");
+        MessageTracker tracker = createTopic("argosy", ORDERING_KEY_COUNT, "normal");
         String topic = tracker.topic();
-        startPushConsumer(topic, tracker);
+        startPushConsumer(tracker, topic);
         Producer producer = client.producer().build();
         sendSequentially(tracker, number -> producer.send(Message.of(topic, body(number))));
     }
 
     void startGrpcClients() throws ClientException {
-        MessageTracker tracker =
-                createTopic(new MessageTracker("grpc", ORDERING_KEY_COUNT, true), ORDERING_KEY_COUNT, "fifo");
+        MessageTracker tracker = createTopic("grpc", ORDERING_KEY_COUNT, "fifo");
         String topic = tracker.topic();
         var factory = new RocketMqClientFactory(cluster.endpoints(), false, Duration.ofSeconds(30));
+        LongConsumer consumed = tracker.addConsumerGroup(topic, true);
         // This consumer ends with the process, because closing it waits for its long polls.
         factory.pushConsumer(topic, topic, message -> {
-            tracker.onConsumed(messageNumberOf(message.getBody()));
+            consumed.accept(messageNumberOf(message.getBody()));
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         });
         var producer = factory.producer(topic);
@@ -106,47 +106,40 @@ final class SoakClients {
 
     /** Starts the remoting client in its own small JVM, because its libraries conflict with those of this process. */
     void startRemotingClients(Path home) throws IOException {
-        MessageTracker tracker =
-                createTopic(new MessageTracker("remoting", ORDERING_KEY_COUNT, true), ORDERING_KEY_COUNT, "normal");
-        Process process = RemotingProgramCommand.processBuilder(
-                        home, cluster.directory(), cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS)
-                .redirectError(
-                        cluster.directory().resolve("logs/remoting-client.log").toFile())
-                .start();
-        resources.push(process::destroyForcibly);
-        PrintWriter commands = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
-        commands.println("orderly\tremoting\tremoting\nload\tordered\tremoting\tremoting");
-        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        MessageTracker tracker = createTopic("remoting", ORDERING_KEY_COUNT, "normal");
+        LongConsumer consumed = tracker.addConsumerGroup("remoting", true);
         // The program begins each send after the previous acknowledgement, and retries a failed send.
         tracker.beginSend();
-        AtomicBoolean stopRequested = new AtomicBoolean();
-        startLoopThread(tracker, () -> !closed, () -> {
-            String line = Objects.requireNonNull(output.readLine(), "the remoting client has exited");
-            String[] words = line.split("\t", -1);
+        Path directory = cluster.directory();
+        ProcessBuilder command =
+                RemotingProgramCommand.processBuilder(home, directory, cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS);
+        ClientProgram program = new ClientProgram(command, directory.resolve("logs/remoting-client.log"), words -> {
             switch (words[0]) {
                 case "> acked" -> {
                     tracker.beginSend();
                     tracker.onSendAcked();
                 }
                 case "> stopped" -> tracker.cancelSend();
-                case "> got" -> tracker.onConsumed(Long.parseLong(words[2].substring("key0-".length())));
-                case "> refused", "> failed" -> tracker.reportAnomaly("client errors", line);
+                case "> got" -> consumed.accept(Long.parseLong(words[2].substring("key0-".length())));
+                case "> refused", "> failed" -> tracker.reportAnomaly("client errors", String.join(" ", words));
                 default -> {}
             }
-            if (!sending && !stopRequested.getAndSet(true)) {
-                commands.println("stop");
-            }
         });
+        resources.push(program);
+        remotingProgram = Optional.of(program);
+        var unused = program.output()
+                .whenComplete((nothing, failure) ->
+                        tracker.reportAnomaly("client errors", Objects.toString(failure, "the client has exited")));
+        program.sendCommand("orderly", "remoting", "remoting");
+        program.sendCommand("load", "ordered", "remoting", "remoting");
     }
 
     /** Starts the main load, whose rate rises linearly during the first {@code rampSeconds}. */
     void startMainLoad(int queues, int rate, double rampSeconds, boolean unread) {
-        MessageTracker tracker = createTopic(new MessageTracker(MAIN_TOPIC, queues, !unread), queues, "normal");
-        MessageTracker pushTracker = new MessageTracker("main-push", 0, !unread);
+        MessageTracker tracker = createTopic(MAIN_TOPIC, queues, "normal");
         if (!unread) {
             startPullConsumer(tracker);
-            startPushConsumer(MAIN_TOPIC, pushTracker);
-            trackers.add(pushTracker);
+            startPushConsumer(tracker, "main-push");
         }
         Producer producer = client.producer()
                 .linger(Duration.ofMillis(5))
@@ -155,7 +148,6 @@ final class SoakClients {
         long startNanos = System.nanoTime();
         senders.add(startLoopThread(tracker, () -> sending, () -> {
             long number = tracker.beginSend();
-            pushTracker.beginSend();
             double atFullRate = (double) number / rate;
             double dueSeconds = atFullRate < rampSeconds / 2
                     ? Math.sqrt(2 * rampSeconds * atFullRate)
@@ -173,13 +165,11 @@ final class SoakClients {
                     // Measuring from the scheduled time includes the time for which the producer was blocked.
                     latencyMicros.recordValue((System.nanoTime() - dueNanos) / 1000);
                     tracker.onSendAcked(number, receipt.queueOffset());
-                    pushTracker.onSendAcked();
                 }
 
                 @Override
                 public void failed(ArgosyException failure) {
                     tracker.onSendFailed(number, failure);
-                    pushTracker.onSendFailed(number, failure);
                 }
             });
         }));
@@ -190,31 +180,34 @@ final class SoakClients {
         return StalledConsumerHeap.measure(client, MAIN_TOPIC);
     }
 
-    private void startPushConsumer(String topic, MessageTracker tracker) {
-        resources.push(client.pushConsumer(tracker.topic())
-                .subscribe(topic)
+    private void startPushConsumer(MessageTracker tracker, String group) {
+        LongConsumer consumed = tracker.addConsumerGroup(group, false);
+        resources.push(client.pushConsumer(group)
+                .subscribe(tracker.topic())
                 .listener(message -> {
-                    tracker.onConsumed(messageNumberOf(message.bodyBuffer()));
+                    consumed.accept(messageNumberOf(message.bodyBuffer()));
                     return ConsumeResult.SUCCESS;
                 })
                 .build());
     }
 
     private void startPullConsumer(MessageTracker tracker) {
+        LongConsumer consumed = tracker.addConsumerGroup(tracker.topic(), true);
         PullConsumer consumer = client.pullConsumer(tracker.topic()).build();
         consumer.assignTopic(tracker.topic());
         startLoopThread(tracker, () -> !closed, () -> {
             long commitNanos = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - commitNanos < 0) {
                 consumer.poll(Duration.ofMillis(200))
-                        .forEach(message -> tracker.onConsumed(messageNumberOf(message.bodyBuffer())));
+                        .forEach(message -> consumed.accept(messageNumberOf(message.bodyBuffer())));
             }
             consumer.commit();
         });
     }
 
-    private MessageTracker createTopic(MessageTracker tracker, int queues, String type) {
-        cluster.runCli("topic", "create", tracker.topic(), "--queues=" + queues, "--type=" + type);
+    private MessageTracker createTopic(String topic, int queues, String type) {
+        cluster.runCli("topic", "create", topic, "--queues=" + queues, "--type=" + type);
+        MessageTracker tracker = new MessageTracker(topic, queues);
         trackers.add(tracker);
         return tracker;
     }
@@ -265,6 +258,7 @@ final class SoakClients {
     /** Stops sending, gives the consumers a minute to catch up, and returns the violations of all topics. */
     List<String> finish() {
         sending = false;
+        remotingProgram.ifPresent(program -> program.sendCommand("stop"));
         PollingWaiter.waitUntil(
                 Duration.ofMinutes(1),
                 () -> senders.stream().noneMatch(Thread::isAlive)

@@ -10,7 +10,7 @@ import java.util.function.ToDoubleFunction;
  * @param elapsedSeconds the end of the interval, since the start of the main load
  * @param rate the acknowledged sends per second to the main topic
  * @param backlog the messages that were sent and are still to be consumed
- * @param completedMessageCounts {@link MessageTracker#completedMessageCount} by topic
+ * @param completedMessageCounts {@link MessageTracker#completedMessageCounts} of all topics
  */
 record SoakSample(
         double elapsedSeconds,

@@ -13,8 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * The heap of a push consumer whose listener stalls in a backlog. The listener is fast at first, so that only the
  * configured cache size limits the prefetch.
+ *
+ * @param listenerCalls the messages that the listener received; a short run or a small log retains too few for a stall
  */
-record StalledConsumerHeap(int cachedMessages, double heapMib) {
+record StalledConsumerHeap(int listenerCalls, int cachedMessages, double heapMib) {
 
     private static final int CACHE_MIB = 16;
 
@@ -23,6 +25,7 @@ record StalledConsumerHeap(int cachedMessages, double heapMib) {
 
     private static final int MESSAGES_BEFORE_STALL = 200_000;
     private static final int OBSERVATION_MILLIS = 2000;
+    private static final Duration IDLE_TIME_MAX = Duration.ofSeconds(30);
 
     /** Measures the growth of this process's live heap, so its other clients must be idle. */
     static StalledConsumerHeap measure(ArgosyClient client, String topic) {
@@ -36,12 +39,20 @@ record StalledConsumerHeap(int cachedMessages, double heapMib) {
                         calls.incrementAndGet() <= MESSAGES_BEFORE_STALL ? ConsumeResult.SUCCESS : measured.join())
                 .build()) {
             try {
-                // A short run or a small log retains too few messages for a stall.
-                PollingWaiter.waitUntil(Duration.ofSeconds(30), () -> calls.get() > MESSAGES_BEFORE_STALL);
+                awaitStallOrEndOfBacklog(calls);
                 PollingWaiter.pause(OBSERVATION_MILLIS);
-                return new StalledConsumerHeap(consumer.cachedMessages(), liveHeapMib() - beforeMib);
+                return new StalledConsumerHeap(calls.get(), consumer.cachedMessages(), liveHeapMib() - beforeMib);
             } finally {
                 measured.complete(ConsumeResult.SUCCESS);
+            }
+        }
+    }
+
+    private static void awaitStallOrEndOfBacklog(AtomicInteger calls) {
+        while (true) {
+            int before = calls.get();
+            if (before > MESSAGES_BEFORE_STALL || !PollingWaiter.waitUntil(IDLE_TIME_MAX, () -> calls.get() > before)) {
+                return;
             }
         }
     }
@@ -58,6 +69,15 @@ record StalledConsumerHeap(int cachedMessages, double heapMib) {
 
     @Override
     public String toString() {
+        if (listenerCalls <= MESSAGES_BEFORE_STALL) {
+            return String.format(
+                    Locale.ROOT,
+                    "the push consumer did NOT STALL: it received %d messages and needs over %d; heap %.1f MiB, limit %d",
+                    listenerCalls,
+                    MESSAGES_BEFORE_STALL,
+                    heapMib,
+                    HEAP_MIB_MAX);
+        }
         return String.format(
                 Locale.ROOT,
                 "heap of a stalled push consumer with a cache of %d MiB: %.1f MiB for %d messages, limit %d",
