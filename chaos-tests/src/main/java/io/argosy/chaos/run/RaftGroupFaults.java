@@ -4,21 +4,25 @@ import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.chaos.run.ChaosFault.Kind;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Faults that change the Raft group's membership, leader or broker versions. */
 final class RaftGroupFaults {
 
+    /**
+     * The target may have won an election before the transfer starts, or may still report the preceding disk or clock
+     * fault. A replica that never recovers fails the end of the run, when each replica must become the leader.
+     */
+    private static final Pattern TEMPORARY_TRANSFER_REJECTION =
+            Pattern.compile("is already the leader|leads already|reports a slow or full disk or a wrong clock");
+
     static final ChaosFault TRANSFER_LEADER = new ChaosFault("leadership is transferred", Kind.TRANSFER, context -> {
-        // On a busy machine, the follower chosen as transfer target may win an election before the transfer starts. In
-        // that case, retry with another follower.
         PollingWaiter.await("a follower takes over on demand", () -> {
             String to = Integer.toString(context.follower());
             ScriptResult result = context.cluster().cliResult("raft", "transfer", "--timeout", "60s", "--to", to);
-            // Tolerate the error that the target is already the leader. Earlier releases word it as "leads already".
             if (result.exitCode() != 0
-                    && !result.output().contains("is already the leader")
-                    && !result.output().contains("leads already")) {
+                    && !TEMPORARY_TRANSFER_REJECTION.matcher(result.output()).find()) {
                 throw new IllegalStateException(result.output());
             }
             return result.exitCode() == 0;
