@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -28,7 +29,6 @@ import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
-import org.apache.rocketmq.client.apis.consumer.PushConsumer;
 import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageBuilder;
 import org.apache.rocketmq.client.apis.producer.Producer;
@@ -39,7 +39,7 @@ import org.apache.rocketmq.client.apis.producer.TransactionResolution;
  * The benchmark driver for the RocketMQ gRPC client. It connects without TLS, authenticates as {@code ARGOSY_USER} if
  * that is set, and creates topics through the control program. Options:
  * <ul>
- *   <li>{@code connect}: leader or follower. Producers are recreated until one connects to such a node.
+ *   <li>{@code connect}: leader or follower. Each producer and consumer is recreated until it connects to such a node.
  *   <li>{@code clientPorts}: the nodes' client ports in node order, or empty if all nodes share one endpoint.
  *   <li>{@code kind}: normal, fifo or transaction. A transaction is counted when it commits. The client has no
  *       asynchronous transactions, so the driver sends them from many threads.
@@ -139,39 +139,34 @@ public final class OfficialDriver implements Driver {
 
     @Override
     public Sender sender() throws Exception {
+        return sender(connect(this::producer));
+    }
+
+    /** A client connects to a random node while it starts. */
+    private <T extends Closeable> T connect(Callable<T> newClient) throws Exception {
         String wanted = setup.option("connect", "");
         if (wanted.isEmpty()) {
-            return sender(producer());
+            return newClient.call();
         }
         List<String> ports = Arrays.asList(setup.option("clientPorts", "").split(","));
         int leaderPort = Integer.parseInt(ports.get(leader(topic) - 1));
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            Sender sender = sender(producer());
-            sender.sendAndWait(topic, new byte[] {1});
-            Set<Integer> connected = connectedPorts();
+            Set<String> earlierSockets = socketInodes();
+            T client = newClient.call();
+            Set<Integer> connected = connectedPorts(earlierSockets);
             connected.retainAll(ports.stream().map(Integer::parseInt).toList());
             boolean leaderOnly = connected.equals(Set.of(leaderPort));
             boolean followerOnly = connected.size() == 1 && !leaderOnly;
+            System.err.println("    connected to port " + connected + ", the leader's is " + leaderPort);
             if (wanted.equals("leader") ? leaderOnly : followerOnly) {
-                System.err.println("    connected to port " + connected + ", the leader's is " + leaderPort);
-                return sender;
+                return client;
             }
-            sender.close();
-            for (int i = 0; i < 100 && !none(ports); i++) {
-                Thread.sleep(100);
-            }
+            client.close();
         }
         throw new IllegalStateException("no connection to a " + wanted + " in " + ATTEMPTS_MAX + " attempts");
     }
 
-    private boolean none(List<String> ports) throws IOException {
-        Set<Integer> connected = connectedPorts();
-        connected.retainAll(ports.stream().map(Integer::parseInt).toList());
-        return connected.isEmpty();
-    }
-
-    /** Returns the remote ports of this process's established TCP connections. */
-    private static Set<Integer> connectedPorts() throws IOException {
+    private static Set<String> socketInodes() throws IOException {
         Set<String> inodes = new HashSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : files.toList()) {
@@ -185,6 +180,13 @@ public final class OfficialDriver implements Driver {
                 }
             }
         }
+        return inodes;
+    }
+
+    /** Returns the remote ports of this process's established TCP connections, except those of the given sockets. */
+    private static Set<Integer> connectedPorts(Set<String> ignoredInodes) throws IOException {
+        Set<String> inodes = socketInodes();
+        inodes.removeAll(ignoredInodes);
         Set<Integer> ports = new HashSet<>();
         for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
             for (String line : Files.readAllLines(Path.of(table))) {
@@ -303,16 +305,16 @@ public final class OfficialDriver implements Driver {
 
     @Override
     public Closeable consumer(String name, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
-        PushConsumer consumer = PROVIDER.newPushConsumerBuilder()
+        String group = "bench-" + UUID.randomUUID();
+        return connect(() -> PROVIDER.newPushConsumerBuilder()
                 .setClientConfiguration(configuration)
-                .setConsumerGroup("bench-" + UUID.randomUUID())
+                .setConsumerGroup(group)
                 .setSubscriptionExpressions(Map.of(name, FilterExpression.SUB_ALL))
                 .setMessageListener(message -> {
                     receiver.accept(message.getBody());
                     return ConsumeResult.SUCCESS;
                 })
-                .build();
-        return consumer::close;
+                .build());
     }
 
     /** Treats every failure as retryable, because the client's exceptions do not distinguish the cases. */
