@@ -17,7 +17,9 @@ build_benchmarks() {
   . scripts/build.sh
   if ! { argosy_is_built && harness_is_built; }; then
     echo "==> building Argosy and the benchmark harness"
-    run_maven -pl tools/bench-harness package
+    . scripts/compile.sh
+    compile_tests tools/bench-harness
+    run_maven -Pcompiled -pl tools/bench-harness package
     touch tools/bench-harness/target/argosy-bench-harness-*.jar
   fi
 }

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Runs the published comparison with other brokers, and generates the benchmark pages and the README tables from it.
+# With --quick, compares two builds of Argosy on one workload instead.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/bench-common.sh"
 
 usage() {
   cat <<'EOF'
-Usage: scripts/bench-compare.sh [--parts PART,...] [--systems SYSTEM,...] [--baseline CHECKOUT] [--rounds N] [--no-publish] [--dir DIR]
+Usage: scripts/bench-compare.sh [--parts PART,...] [--systems SYSTEM,...] [--baseline BUILD] [--rounds N] [--no-publish] [--dir DIR]
+       scripts/bench-compare.sh --quick WORKLOAD --baseline BUILD [--warm-up S] [--seconds S] [--c2] [--profile] [--dir DIR]
        scripts/bench-compare.sh --publish-only [--dir DIR]
        scripts/bench.sh [--against SYSTEM,...] [--rows PART,...] [--minutes N] [--runs N] [--dir DIR]
        scripts/bench.sh --list-rows | --report [--dir DIR]
@@ -32,8 +34,8 @@ The published parts take about two hours on two cores, and need 12 GiB of memory
                          fifo-pause        the same for FIFO messages on Argosy, with all three clients at once
                          delay             throughput-1k, consume and end-to-end with 1 ms between replicas; needs nft
   --systems S,...      measure only argosy and these of kafka, rocketmq and rabbitmq (default: all)
-  --baseline CHECKOUT  also measure another built Argosy checkout, except in the parts from kafka-tools to remoting and the
-                       last three; these results are not published
+  --baseline BUILD     also measure another Argosy: a built checkout, or a commit, which is built once in DIR/commits. The
+                       parts from kafka-tools to remoting and the last three omit it, and its results are not published
   --warm-up-percent N  shorten only the warm-ups to N percent, which favors the systems that warm up fastest
   --rounds N           rounds per workload (default 5)
   --time-percent N     shorten all runs to N percent to try the command out; implies --no-publish
@@ -62,6 +64,38 @@ that prefix. By default, scripts/bench.sh runs all of them for three rounds.
 
 Their results are appended to DIR/results/results.jsonl and are not measured again, so the same command resumes an
 interrupted run. For new results, move that directory away.
+
+--quick compares the working tree with --baseline in about three minutes, plus the time to build them. It prints the CPU
+time per message, the rate and a verdict, and writes every turn to DIR/quick.json. The exit code is 0 for every verdict.
+
+  --warm-up S  seconds of warm-up for both builds together (default 35, or 300 with --c2)
+  --seconds S  seconds to measure both builds together (default 110)
+  --c2         also use the optimizing JIT compiler, as in production (default: only C1, which warms up in seconds)
+  --profile    afterwards, write a flame graph of each broker and client to DIR/profiles; downloads async-profiler
+
+Its workloads use Argosy's client and messages of 1 KiB, except as noted:
+
+EOF
+  quick_workloads
+}
+
+quick_workloads() {
+  cat <<'EOF'
+  send              batched sends
+  send-small        batched sends of 100 B
+  kafka-send        batched sends of Kafka's producer
+  remoting-send     single sends of the RocketMQ remoting client
+  grpc-send         single sends of the RocketMQ gRPC client, connected to the leader
+  queues            50,000 queues, each message to the next queue
+  queues-any        50,000 queues, of which the producer chooses
+  consume           send, consume and acknowledge
+  consume-remoting  the same with the RocketMQ remoting client
+  consume-grpc      the same with the RocketMQ gRPC client
+  read              reading a backlog with the pull consumer
+  kafka-read        reading a backlog with Kafka's ConsumerPerformance
+  fixed-rate        2,000 sends per second, with their latency
+  mixed             the same while a backlog is read; sent and read messages both count
+  end-to-end        200 sends per second, with the latency from send to listener
 EOF
 }
 
@@ -77,12 +111,15 @@ list_rows() {
 
 parts=throughput,latency,consume,end-to-end,kafka-tools,fsync,kafka-tools-fsync,remoting,consume-remoting,consume-grpc,queues,leader-kill,delay
 dir=$PWD/data/bench selected=kafka,rocketmq,rabbitmq rounds=5 baseline='' publish=yes options=()
-rows='' against='' only='' report=no durations=()
+rows='' against='' only='' report=no durations=() quick='' quick_options=() other_option=''
 while [ $# -gt 0 ]; do
+  [[ $1 =~ ^--(quick|baseline|warm-up|seconds|c2|profile|dir|no-publish)$ ]] || other_option=$1
   case $1 in
+    --quick) need "$1" "a workload" "${2:-}"; quick=$2; shift 2 ;;
+    --c2 | --profile) quick_options+=("$1"); shift ;;
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
     --parts) need "$1" "comma-separated names" "${2:-}"; parts=$2; shift 2 ;;
-    --baseline) need "$1" "a directory" "${2:-}"; baseline=$(absolute "$2"); shift 2 ;;
+    --baseline) need "$1" "a directory or a commit" "${2:-}"; baseline=$2; shift 2 ;;
     --rounds | --runs) need_number "$1" 1 1000000 "${2:-}"; rounds=$2; shift 2 ;;
     --rows) need "$1" "comma-separated names" "${2:-}"; rows+=,$2 parts=$rows; shift 2 ;;
     --against) need "$1" "comma-separated names" "${2:-}"; against+=,$2; shift 2 ;;
@@ -100,6 +137,14 @@ while [ $# -gt 0 ]; do
     *) reject "unknown option $1" ;;
   esac
 done
+if [ -n "$quick" ]; then
+  grep -qxF -- "$quick" < <(quick_workloads | awk '{ print $1 }') || reject "there is no workload '$quick'"
+  [ -z "$other_option" ] || reject "--quick cannot be combined with $other_option"
+  [ -n "$baseline" ] || reject "--quick needs --baseline, such as --baseline HEAD"
+  parts=''
+elif [ ${#quick_options[@]} -gt 0 ]; then
+  reject "${quick_options[0]} needs --quick"
+fi
 if [ "$report" = yes ]; then
   if ! grep -qs '"row"' "$dir"/results/*.jsonl; then
     echo "there are no results in $dir/results; run scripts/bench.sh first, or pass the --dir of an earlier run" >&2
@@ -141,7 +186,12 @@ for part in ${parts//,/ }; do
   esac
 done
 set +f
-[ -n "$available" ] || [ -z "$against$only${durations[*]}" ] ||
+case $quick in
+  *kafka*) configurations=argosy-kafka ;;
+  *remoting*) configurations=argosy-classic ;;
+  *grpc*) configurations=argosy-official ;;
+esac
+[ -n "$available$quick" ] || [ -z "$against$only${durations[*]}" ] ||
   reject "--against, --configurations, --warm-up, --seconds and --minutes need an unpublished part"
 for system in ${against//,/ } ${selected//,/ }; do
   grep -qF "|$system/" <(read_table configurations) || reject "there is no system '$system'"
@@ -156,11 +206,20 @@ while IFS='|/' read -r name system _; do
     configurations+=" $name" systems+=" $system"
   fi
 done < <(read_table configurations)
-[ -z "$baseline" ] || [ -d "$baseline/tools/cli/target/argosy-cli/lib" ] || [ -d "$baseline/cli/target/argosy-cli/lib" ] ||
-  reject "$baseline is not a built Argosy checkout"
 shaded_jar() { compgen -G "$1/client/shaded/target/argosy-client-*.jar" | sed -n 1p; }
-[ -z "$baseline" ] || [ "${BENCH_CLIENT:-}" = plain ] || [ -n "$(shaded_jar "$baseline")" ] ||
-  reject "$baseline has no shaded client; run 'mvn package -DskipTests' there, or set BENCH_CLIENT=plain"
+# An older checkout has the CLI module at the top level.
+libraries() { compgen -G "$1/tools/cli/target/argosy-cli/lib" || compgen -G "$1/cli/target/argosy-cli/lib"; }
+baseline_commit=''
+if [ -n "$baseline" ] && [ -d "$(absolute "$baseline")" ]; then
+  baseline=$(absolute "$baseline")
+  libraries "$baseline" >/dev/null || reject "$baseline is not a built Argosy checkout"
+  [ "${BENCH_CLIENT:-}" = plain ] || [ "$baseline" -ef . ] || [ -n "$(shaded_jar "$baseline")" ] ||
+    reject "$baseline has no shaded client; run 'mvn package -DskipTests' there, or set BENCH_CLIENT=plain"
+elif [ -n "$baseline" ]; then
+  baseline_commit=$(git rev-parse --quiet --verify "$baseline^{commit}" 2>/dev/null) ||
+    reject "--baseline takes a built checkout or a commit, not '$baseline'"
+  baseline=$dir/commits/$baseline_commit
+fi
 [ -z "$baseline" ] || options+=(--baseline "$baseline")
 [ "$publish" = no ] || options+=(--publish)
 
@@ -168,13 +227,20 @@ export BENCH_WORK=$dir
 delete_clusters() {
   local system
   for system in kafka rocketmq rabbitmq argosy; do "benchmarks/systems/$system.sh" wipe || true; done
-  BENCH_BASELINE=${baseline:-$PWD} benchmarks/systems/argosy.sh wipe || true
+  BENCH_BASELINE=$PWD benchmarks/systems/argosy.sh wipe || true
+  rm -rf "$dir"/builds/{argosy,baseline}
 }
 prepare_benchmark
-build_class_archive
-if [ -n "$parts" ] && [ "${BENCH_CLIENT:-}" != plain ]; then
+[ -n "$quick" ] || build_class_archive
+if [ -n "$baseline_commit" ] && [ ! -f "$baseline/target/complete" ]; then
+  echo "==> building the baseline in $baseline"
+  mkdir -p "$baseline"
+  git archive "$baseline_commit" | tar -x -C "$baseline"
+  (cd "$baseline" && run_maven -pl :argosy-cli,:argosy-client package && touch target/complete)
+fi
+if [ -n "$parts$quick" ] && [ "${BENCH_CLIENT:-}" != plain ]; then
   for jar in {client/core,libs/wire,proto}/target/argosy-*.jar; do
-    [ "$(shaded_jar .)" -nt "$jar" ] || run_maven -pl client/shaded package
+    [ "$(shaded_jar .)" -nt "$jar" ] || run_maven -Pcompiled -pl client/shaded package
   done
 fi
 
@@ -189,6 +255,28 @@ if ! "${isolated[@]}" true 2>/dev/null; then
   [[ $systems != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
 fi
 
-run_logged "$dir/bench.log" "${isolated[@]}" "$(jdk_java)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
-  -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain compare --dir "$dir" --commit "$commit" \
-  --rounds "$rounds" --systems "argosy,$selected" "${options[@]}" "${durations[@]}"
+run_harness() {
+  run_logged "$dir/bench.log" "${isolated[@]}" "$(jdk_java)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
+    -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain "$@" --dir "$dir" "${durations[@]}"
+}
+
+# copy_build CHECKOUT NAME: the copy has no class archive and no sources, so both builds start alike and neither is rebuilt.
+copy_build() {
+  mkdir -p "$dir/builds/$2/client/shaded/target"
+  cp -R "$1/scripts" "$(libraries "$1")" "$dir/builds/$2"
+  [ "${BENCH_CLIENT:-}" = plain ] || cp "$(shaded_jar "$1")" "$dir/builds/$2/client/shaded/target"
+}
+
+if [ -z "$quick" ]; then
+  run_harness compare --commit "$commit" --rounds "$rounds" --systems "argosy,$selected" "${options[@]}"
+  exit
+fi
+if [[ ${quick_options[*]} = *--profile* ]]; then
+  benchmarks/systems/profile.sh prepare
+  # In a user namespace, the profiler cannot read kernel stacks.
+  isolated=()
+fi
+copy_build . argosy
+copy_build "$baseline" baseline
+echo "==> $quick: the current build ($commit) against $baseline" | tee -a "$dir/bench.log"
+run_harness quick --workload "${quick//-/_}" "${quick_options[@]}"

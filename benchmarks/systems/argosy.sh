@@ -6,6 +6,8 @@ unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 work=$BENCH_WORK/argosy base=24300 checkout=$home
 # BENCH_BASELINE names another built checkout. Its servers and its client run with this checkout's load generator.
 if [ -n "${BENCH_BASELINE:-}" ]; then work=$BENCH_WORK/baseline base=24500 checkout=$BENCH_BASELINE; fi
+# BENCH_BUILD names one of the two builds that the quick comparison has copied.
+if [ -n "${BENCH_BUILD:-}" ]; then work=$BENCH_WORK/$BENCH_BUILD base=$BENCH_BASE_PORT checkout=$BENCH_WORK/builds/$BENCH_BUILD; fi
 cluster() { local command=$1; shift; "$checkout/scripts/cluster.sh" "$command" "$@" --dir "$work" --base-port "$base"; }
 export ARGOSY_PROFILE=none ARGOSY_ENDPOINTS=127.0.0.1:$base ARGOSY_SECRET_FILE=$work/cluster.secret
 if [ -f "$work/variant" ]; then ARGOSY_FLUSH=$(cat "$work/variant"); export ARGOSY_FLUSH; fi
@@ -24,7 +26,14 @@ case ${1:-} in
     ARGOSY_FLUSH=$2 ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster start >/dev/null
     ;;
   stop) [ ! -f "$work/cluster.env" ] || cluster stop >/dev/null ;;
-  wipe) if [ -f "$work/cluster.env" ]; then cluster stop >/dev/null; cluster wipe >/dev/null; fi ;;
+  wipe)
+    [ -f "$work/cluster.env" ] || exit 0
+    # This is faster than a graceful stop, and fails if no replica is running.
+    cluster kill all >/dev/null 2>&1 || true
+    cluster stop >/dev/null
+    if [ -d "$work/logs" ]; then rm -rf "$work-logs"; mv "$work/logs" "$work-logs"; fi
+    cluster wipe >/dev/null
+    ;;
   kill) cluster kill "$2" >/dev/null ;;
   restart) ARGOSY_RAFT_MAX_BYTES=${BENCH_ARGOSY_MAX_BYTES:-4GiB} cluster restart "$2" >/dev/null ;;
   create-topic)
@@ -39,6 +48,7 @@ case ${1:-} in
     # An older baseline checkout has the CLI module at the top level.
     lib=$checkout/tools/cli/target/argosy-cli/lib
     [ -d "$lib" ] || lib=$checkout/cli/target/argosy-cli/lib
+    [ -z "${BENCH_BUILD:-}" ] || lib=$checkout/lib
     # The shaded jar takes precedence over the unshaded client in lib, whose other libraries only create topics.
     client='' endpoints=$ARGOSY_ENDPOINTS
     [ "${BENCH_CLIENT:-}" = plain ] || client=$(printf '%s:' "$checkout"/client/shaded/target/argosy-client-*.jar)

@@ -66,10 +66,11 @@ public final class ResourceUsageMeter {
 
     /** A measurement interval that has started, with the CPU counters at its start. */
     public final class OpenInterval {
+        // Read first, because it is by far the slowest.
+        private final ProcStatReader.Machine machineCpuAtStart = proc.machineCpu();
         private final Map<String, Long> pids = ResourceUsageMeter.this.serverPids();
         private final Map<String, Double> serverCpuAtStart = cpuByServer(pids);
         private final double clientCpuAtStart = clientCpuSeconds();
-        private final ProcStatReader.Machine machineCpuAtStart = proc.machineCpu();
         private final long startNanos = System.nanoTime();
 
         private Map<String, Double> cpuByServer(Map<String, Long> pids) {

@@ -43,6 +43,10 @@ class ScriptOptionsTest {
             connections.sh --dir 'a b'    | --dir must not contain spaces or colons
             bench.sh --runs               | --runs needs a number from 1 to 1000000
             bench-compare.sh --parts x    | there is no part 'x'
+            bench-compare.sh --quick x    | there is no workload 'x'
+            bench-compare.sh --quick send | --quick needs --baseline, such as --baseline HEAD
+            bench-compare.sh --profile    | --profile needs --quick
+            bench-compare.sh --baseline x | --baseline takes a built checkout or a commit, not 'x'
             bench-compare.sh --systems x  | there is no system 'x'
             bench.sh --configurations x   | there is no configuration 'x'
             bench.sh --contestants x      | there is no configuration 'x'

@@ -367,12 +367,7 @@ final class BrokerComparisonRunner {
         // for BASELINE, the second Argosy version that this one is compared with.
         for (String name : List.of(KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE)) {
             if (systems.containsKey(name)) {
-                // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
-                // without lingering.
-                Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
-                Workload paced =
-                        Workload.of(batched(name).driver(), options, "paced", 4).withRate(2000);
-                candidates.add(new Candidate(name, system(name), paced, SHORT_WARM_UP));
+                candidates.add(new Candidate(name, system(name), ComparisonClients.paced(name), SHORT_WARM_UP));
             }
         }
         runInterleaved(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
@@ -404,8 +399,7 @@ final class BrokerComparisonRunner {
     }
 
     private void measureSingleSends() throws IOException, InterruptedException {
-        Workload single =
-                Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
+        Workload single = ComparisonClients.singleRemotingSends();
         runInterleaved(
                 ComparisonWorkload.SINGLE_SENDS,
                 candidates(name -> single, ARGOSY, ROCKETMQ),

@@ -47,6 +47,17 @@ final class ComparisonClients {
         };
     }
 
+    /** Sends 2,000 messages per second with the client's default linger. Kafka's p99 is higher without lingering. */
+    static Workload paced(String system) {
+        boolean kafka = system.equals(KAFKA);
+        return Workload.of(kafka ? KAFKA : ARGOSY, Map.of("lingerMillis", kafka ? "5" : "1"), "paced", 4)
+                .withRate(2000);
+    }
+
+    static Workload singleRemotingSends() {
+        return Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
+    }
+
     /** Runs Kafka's performance tools, with the same settings for every system. */
     static Workload kafkaTools(String topic) {
         return Workload.of(KAFKA, Map.of("tools", "true", "lingerMillis", "20", "batchBytes", "262144"), topic, 64);

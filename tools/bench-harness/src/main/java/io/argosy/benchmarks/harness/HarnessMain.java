@@ -11,6 +11,7 @@ public final class HarnessMain {
         BenchMain.runAndExit(
                 args,
                 CompareCommand.class,
+                QuickCompareCommand.class,
                 BackupBenchmarkCommand.class,
                 ReserveBenchmarkCommand.class,
                 LoadWorkerCommand.class);

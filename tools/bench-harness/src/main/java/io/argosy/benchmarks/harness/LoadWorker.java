@@ -120,9 +120,10 @@ final class LoadWorker {
         LoadGenerator load = LoadGenerator.start(workload.profile(), List.of(sender), counters);
         try {
             activity.runUntil(deadlineAfter(request.leadInSeconds()));
+            // Opening a window takes a while, and the messages of that time must not count.
+            MeasurementWindow window = new MeasurementWindow();
             measured.takeLatencies();
             long before = measured.completedCount();
-            MeasurementWindow window = new MeasurementWindow();
             long drained = activity.runUntil(deadlineAfter(request.seconds()));
             long acknowledged = measured.completedCount() - before;
             Histogram latencies = measured.takeLatencies();
@@ -217,7 +218,12 @@ final class LoadWorker {
         LoadGenerator.start(workload.profile().withLimit(messages), List.of(sender(workload)), counters)
                 .awaitMessageLimit();
         backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.completedCount()));
-        return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.completedCount());
+        counters.firstFailure().ifPresent(failure -> System.err.println("first failed send: " + failure));
+        return Map.of(
+                ComparisonMetricNames.MESSAGES,
+                (double) counters.completedCount(),
+                ComparisonMetricNames.FAILURES,
+                (double) counters.failedCount());
     }
 
     /**
@@ -230,8 +236,8 @@ final class LoadWorker {
         Closeable consumer = stored.driver.consumer(stored.topic, true, body -> received.increment());
         try (consumer) {
             await(received, 1, Long.MAX_VALUE);
-            long before = received.sum();
             MeasurementWindow window = new MeasurementWindow();
+            long before = received.sum();
             await(received, stored.messages, Long.MAX_VALUE);
             Map<String, Double> figures = window.end(received.sum() - before);
             figures.put(ComparisonMetricNames.MESSAGES, (double) received.sum());

@@ -71,6 +71,10 @@ final class LoadWorkerProcess {
                 new TypeReference<TreeMap<String, Double>>() {});
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     boolean isAlive() {
         return process.isAlive();
     }

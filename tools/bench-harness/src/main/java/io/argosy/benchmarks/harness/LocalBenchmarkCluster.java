@@ -136,6 +136,11 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         return worker;
     }
 
+    /** Returns the process IDs of the clients that have been started. */
+    List<Long> clientPids() {
+        return workers.values().stream().map(LoadWorkerProcess::pid).toList();
+    }
+
     private void resume() throws IOException, InterruptedException {
         if (serverSuspendingProcess.isPresent()) {
             Process process = serverSuspendingProcess.get();

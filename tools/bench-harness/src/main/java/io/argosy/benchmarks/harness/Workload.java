@@ -3,6 +3,7 @@ package io.argosy.benchmarks.harness;
 import io.argosy.benchmarks.Driver;
 import io.argosy.benchmarks.LoadGenerator;
 import io.argosy.benchmarks.SendTargetSelector;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -39,6 +40,12 @@ record Workload(
 
     Workload withTopic(String name) {
         return new Workload(driver, options, name, queues, everyQueue, bodyBytes, ratePerSecond, threads, inFlight);
+    }
+
+    Workload withOption(String name, String value) {
+        Map<String, String> all = new HashMap<>(options);
+        all.put(name, value);
+        return new Workload(driver, all, topic, queues, everyQueue, bodyBytes, ratePerSecond, threads, inFlight);
     }
 
     Workload withBodyBytes(int bytes) {
