@@ -56,6 +56,9 @@ final class LocalCluster implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LocalCluster.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String SECRET = "0123456789abcdef0123456789abcdef";
+    private static final PeerProver ADMIN = new PeerProver(
+            ClusterSecret.of(SECRET.getBytes(StandardCharsets.UTF_8)), "admin", new SecureRandom(), TIMEOUT);
 
     final Path secretFile;
     private final Path directory;
@@ -82,7 +85,7 @@ final class LocalCluster implements AutoCloseable {
         this.directory = directory;
         this.limits = limits;
         this.storage = storage;
-        this.secretFile = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
+        this.secretFile = Files.writeString(directory.resolve("cluster.secret"), SECRET + "\n");
         for (int id = 1; id <= replicas; id++) {
             addresses.put(id, freeAddresses());
         }
@@ -284,11 +287,11 @@ final class LocalCluster implements AutoCloseable {
     }
 
     AdminGrpc.AdminBlockingStub admin(HostPort address) throws Exception {
-        PeerProver prover = new PeerProver(ClusterSecret.load(secretFile), "admin", new SecureRandom(), TIMEOUT);
+
         ManagedChannel channel =
-                prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20);
+                ADMIN.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20);
         adminChannels.add(channel);
-        prover.authenticate(channel).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        ADMIN.authenticate(channel).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         return AdminGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 

@@ -16,6 +16,7 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
+import io.argosy.wire.testing.LongRun;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
@@ -40,6 +41,8 @@ final class QueueAssignmentClusterTest {
     private static final String TOPIC = "shared";
     /** Of a topic that appears with its first message. */
     private static final int QUEUES = 8;
+
+    private static final int MESSAGES_PER_SECOND = LongRun.ENABLED ? 200 : 32;
 
     @TempDir
     private Path directory;
@@ -136,8 +139,8 @@ final class QueueAssignmentClusterTest {
 
                     int sentBefore = sentMessages.size();
                     cluster.stopBroker(cluster.awaitLeader());
-                    await().until(() ->
-                            sentMessages.size() > sentBefore + 100 && receivedMessages.containsAll(sentMessages));
+                    await().until(() -> sentMessages.size() > sentBefore + MESSAGES_PER_SECOND / 2
+                            && receivedMessages.containsAll(sentMessages));
                     assertThat(first.revokedCount.get() + second.revokedCount.get())
                             .isEqualTo(8);
                 }
@@ -207,7 +210,8 @@ final class QueueAssignmentClusterTest {
                         .queueIndex(i % QUEUES)
                         .build());
                 sentMessages.add(body);
-                LockSupport.parkNanos(5_000_000); // Others need the machine too.
+                LockSupport.parkNanos(
+                        TimeUnit.SECONDS.toNanos(1) / MESSAGES_PER_SECOND); // Others need the machine too.
             }
         }
 

@@ -42,10 +42,10 @@ final class TopicInTwoGroupsTest {
     private static final String TOPIC = "orders";
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     /** Through each address. */
-    private static final int MESSAGES = LongRun.ENABLED ? 3_300 : 300;
+    private static final int MESSAGES = LongRun.ENABLED ? 3_300 : 60;
 
-    private static final int RECALL_COUNT = 20;
-    private static final int TRANSACTIONS = 40;
+    private static final int RECALL_COUNT = LongRun.ENABLED ? 20 : 8;
+    private static final int TRANSACTIONS = LongRun.ENABLED ? 40 : 8;
 
     @TempDir
     private static Path directory;

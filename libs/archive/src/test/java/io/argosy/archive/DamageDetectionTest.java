@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Damages each object of an archive in turn, in every way, and checks the verification and the restore. */
+/**
+ * Damages each object of an archive in turn, and checks the verification and the restore. The ordinary run damages each
+ * object in one way, and the long run in every way.
+ */
 class DamageDetectionTest {
 
     enum Damage {
@@ -46,6 +49,9 @@ class DamageDetectionTest {
         for (String key : objects) {
             byte[] original = bytesOf(key);
             for (Damage damage : Damage.values()) {
+                if (!CaseSampler.includes(objects.indexOf(key) + (long) damage.ordinal(), Damage.values().length)) {
+                    continue;
+                }
                 injectCorruption(damage, key, objects);
 
                 VerificationReport report = archive.verify(true, VerificationProgress.NONE);

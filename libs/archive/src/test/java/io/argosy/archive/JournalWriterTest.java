@@ -15,11 +15,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class JournalWriterTest {
 
@@ -222,9 +223,13 @@ class JournalWriterTest {
                 .hasMessageContaining("overwrote an existing object");
     }
 
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, 5).filter(seed -> CaseSampler.includes(seed, 5));
+    }
+
     /** Three writers of the same history take random steps, while requests are dropped, delayed and repeated. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5})
+    @MethodSource("seeds")
     void competingWritersOnAFaultyStoreLeaveAnIntactArchive(long seed) throws IOException {
         Random random = new Random(seed);
         InMemoryStore.Fault[] faults = InMemoryStore.Fault.values();

@@ -2,6 +2,7 @@ package io.argosy.wire;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -106,7 +107,7 @@ public final class StalledStreams implements AutoCloseable {
 
     private void readFrames() {
         try {
-            DataInputStream in = new DataInputStream(socket.getInputStream());
+            DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
             while (true) {
                 int lengthAndType = in.readInt();
                 int flags = in.readUnsignedByte();

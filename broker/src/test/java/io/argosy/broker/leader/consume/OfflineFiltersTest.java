@@ -375,7 +375,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
      * and all comes.
      */
     @ParameterizedTest
-    @Seeds(ordinary = 2, longRun = 12)
+    @Seeds(ordinary = 1, longRun = 12)
     void noMessageIsLostOrReorderedWithinItsFilter(long seed) {
         Random random = new Random(seed);
         createTopic(TopicType.FIFO);

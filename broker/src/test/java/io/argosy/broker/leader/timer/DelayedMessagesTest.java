@@ -133,6 +133,14 @@ class DelayedMessagesTest implements LeadershipView {
         };
     }
 
+    /** Runs the scheduler only in the last second of each hour, because a day of its idle scans is slow. */
+    private void advanceHours(int hours) {
+        for (int hour = 0; hour < hours; hour++) {
+            leader.nowMillis.addAndGet(3_599_000);
+            advanceTime(1_000);
+        }
+    }
+
     private void advanceTime(long millis) {
         long end = leader.nowMillis.get() + millis;
         while (true) {
@@ -300,7 +308,7 @@ class DelayedMessagesTest implements LeadershipView {
 
         assertThat(deliveredIds()).containsExactly("committed");
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(1);
-        advanceTime(Duration.ofHours(25).toMillis());
+        advanceHours(25);
         assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
         assertThat(endTransaction(open, COMMIT)).isEqualTo(Code.OK);
         assertThat(deliveredIds()).containsExactlyInAnyOrder("committed", "open");
@@ -852,7 +860,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(deliveredIds()).containsExactly("early");
         assertThat(leader.pendingTable.totals().messages()).isZero();
 
-        advanceTime(Duration.ofDays(1).toMillis());
+        advanceHours(24);
         assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
         assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
     }

@@ -8,7 +8,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
-import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.TestListeners;
 import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingAuditLog;
 import io.argosy.server.remoting.RemotingDispatcher;
@@ -18,7 +18,6 @@ import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.SettingDefaults;
 import io.argosy.wire.route.RouteSource;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
@@ -27,7 +26,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -196,7 +194,7 @@ final class TestRemotingServer implements AutoCloseable {
         dispatcher = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.dispatcher();
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        TestListeners.selfSignedTls(),
                         limits,
                         Optional.of(dispatcher))
                 .build()

@@ -2,12 +2,10 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.TestListeners;
 import io.argosy.wire.testing.FreePort;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +34,7 @@ final class FakeBrokerGroup {
     private long term;
 
     FakeBrokerGroup(RelayLimits limits) throws Exception {
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = TestListeners.selfSignedTls();
         Map<ReplicaId, InetSocketAddress> peers = new HashMap<>();
         for (int id = 1; id <= 3; id++) {
             peers.put(new ReplicaId(id), FreePort.address());

@@ -23,6 +23,7 @@ import io.argosy.server.listener.ClientPortTls;
 import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.name.Namespaces;
@@ -63,6 +64,8 @@ final class FakeReplica {
 
     private static final ClusterSecret SECRET =
             ClusterSecret.of("a secret for these tests".getBytes(StandardCharsets.UTF_8));
+
+    private static final PeerCredentials CREDENTIALS = PeerCredentials.of(SECRET, new SecureRandom());
 
     final int id;
     final FakeLeadership leadership = new FakeLeadership();
@@ -108,7 +111,7 @@ final class FakeReplica {
                 new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
                 group -> ClientSettingsPolicy.DEFAULT,
                 peer -> Optional.ofNullable(others.get(peer)),
-                new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(60)),
+                new PeerProver(CREDENTIALS, "toy/" + id, random, Duration.ofSeconds(60)),
                 clientLimits,
                 timers,
                 InstantSource.system());
@@ -179,7 +182,7 @@ final class FakeReplica {
         NettyServerBuilder builder = PeerEndpoints.serverBuilder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), peerPort),
                 BrokerClientServer.RELAY_FRAME_BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
+        new PeerAuthenticator(CREDENTIALS, new SecureRandom(), System::nanoTime).enableTlsAndAuthentication(builder);
         return builder.addServices(clientServer.relayServices()).build().start();
     }
 

@@ -8,16 +8,14 @@ import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.TestListeners;
 import io.argosy.wire.testing.FreePort;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,7 +59,7 @@ final class LeaderlessPortCloserTest {
     }
 
     private LeaderlessPortCloser create(InetSocketAddress listenAddress) throws Exception {
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = TestListeners.selfSignedTls();
         return new LeaderlessPortCloser(
                 listenAddress,
                 address -> ClientListenerFactory.builder(address, tls, ClientLimits.fromProcessResources(0))

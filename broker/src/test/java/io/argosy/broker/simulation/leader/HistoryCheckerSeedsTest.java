@@ -3,10 +3,12 @@ package io.argosy.broker.simulation.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.sim.ReplicaLogSilencer;
+import io.argosy.raft.storage.CaseSampler;
 import io.argosy.wire.testing.LongRun;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,9 +66,15 @@ class HistoryCheckerSeedsTest {
         return lastSeeds.values().stream().mapToLong(Long::longValue);
     }
 
+    private static LongStream regressionSeeds() {
+        return IntStream.range(0, REGRESSION_SEEDS.length)
+                .filter(i -> CaseSampler.includes(i, 10))
+                .mapToLong(i -> REGRESSION_SEEDS[i]);
+    }
+
     @Test
     void noSeedViolatesAGuarantee() {
-        Optional<ScriptResult> broken = LongStream.concat(LongStream.of(REGRESSION_SEEDS), seeds())
+        Optional<ScriptResult> broken = LongStream.concat(regressionSeeds(), seeds())
                 .parallel()
                 .mapToObj(seed -> ScriptResult.of(Script.of(seed)))
                 .filter(trial -> trial.violatedRule().isPresent())

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDirFactory;
 
 @ExtendWith(ReplicaLogSilencer.class)
 class OperatorSeedsTest {
-    private static final int SEEDS = Integer.getInteger("sim.operators", LongRun.ENABLED ? 5_000 : 30);
+    private static final int SEEDS = Integer.getInteger("sim.operators", LongRun.ENABLED ? 5_000 : 10);
 
     /** The number of seeds within which each outcome and each planted bug must occur. */
     private static final int SEEDS_TO_SEARCH_MAX = 2_000;

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.rocketmq.filter.expression.BooleanExpression;
 import org.apache.rocketmq.filter.expression.EvaluationContext;
 import org.apache.rocketmq.filter.expression.MQFilterException;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random conditions evaluate as in RocketMQ's parser, with two exceptions. If a text is not a number of the other
@@ -35,7 +36,7 @@ class SqlOracleTest {
     private Random random = new Random(0);
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
     void conditionsEvaluateAsOnRocketMq(long seed) throws ReflectiveOperationException {
         random = new Random(seed);
         int compared = 0;
@@ -144,6 +145,10 @@ class SqlOracleTest {
             }
         }
         assertThat(held).isGreaterThan(CONDITION_COUNT / 100);
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, LongRun.ENABLED ? 3 : 1);
     }
 
     private static boolean evaluate(SqlParser.Condition condition, Map<String, String> message) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.StateMachine.CheckedFile;
 import io.argosy.raft.storage.TestFiles;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -166,7 +167,9 @@ class RocksRestoreCrashTest {
                 continue;
             }
             long size = Files.size(file);
-            for (long crashAtStep = 0; crashAtStep < size; crashAtStep += Math.max(1, size / 12)) {
+            for (long crashAtStep = 0;
+                    crashAtStep < size;
+                    crashAtStep += Math.max(1, size / (LongRun.ENABLED ? 12 : 3))) {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 Files.createDirectories(hurt);
                 for (Path path : TestFiles.list(whole)) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.storage.TestFiles;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,7 +130,7 @@ final class StateCorruptionPolicyTest {
             String name = StateDirectory.name(file);
             String kind = name.contains(".sst") ? "sst" : name.replaceAll("-.*", "");
             long size = Files.size(file);
-            for (long at = 0; at < size; at += Math.max(1, size / 5)) {
+            for (long at = 0; at < size; at += Math.max(1, LongRun.ENABLED ? size / 5 : size / 2 + 1)) {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 copy(whole, hurt);
                 TestFiles.flipByte(hurt.resolve(name), at);

@@ -10,6 +10,7 @@ import io.argosy.broker.state.store.StateStore.Family;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -186,10 +187,12 @@ final class StoreLifetimeTest {
     /** Repeats each kind of call on its own thread until it throws; returns once every call has succeeded. */
     private List<FutureTask<Void>> startReadersAndWriter(RocksStateStore store) throws InterruptedException {
         List<Call> calls = new ArrayList<>(readCalls(store));
+        // The calls that wait for the disk start first, so that the others do not spin meanwhile.
+        Collections.reverse(calls);
         calls.add(() -> write(store, "old"));
-        CountDownLatch running = new CountDownLatch(calls.size());
         List<FutureTask<Void>> tasks = new ArrayList<>();
         for (Call call : calls) {
+            CountDownLatch running = new CountDownLatch(1);
             FutureTask<Void> task = task(() -> {
                 try {
                     call.run();
@@ -202,8 +205,8 @@ final class StoreLifetimeTest {
             });
             new Thread(task, "store-user").start();
             tasks.add(task);
+            running.await();
         }
-        running.await();
         return tasks;
     }
 

@@ -18,14 +18,21 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Starts client listeners on a free loopback port. */
 public final class TestListeners {
 
+    private static @Nullable ClientPortTls selfSignedTls;
+
     private TestListeners() {}
 
-    public static ClientPortTls selfSignedTls() throws IOException, GeneralSecurityException {
-        return ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+    /** All tests share this configuration, because generating its keys is slow. */
+    public static synchronized ClientPortTls selfSignedTls() throws IOException, GeneralSecurityException {
+        if (selfSignedTls == null) {
+            selfSignedTls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        }
+        return selfSignedTls;
     }
 
     public static Server start(ClientPortTls tls, ClientLimits limits, ServerServiceDefinition... services)

@@ -8,6 +8,7 @@ import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.TestListeners;
 import io.grpc.Server;
 import io.grpc.ServerCall;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -144,7 +145,7 @@ final class LateRequestsTest {
             socket = new Socket(InetAddress.getLoopbackAddress(), port);
             socket.setSoTimeout(60_000);
             socket.setTcpNoDelay(true);
-            in = new DataInputStream(socket.getInputStream());
+            in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
             out = new DataOutputStream(socket.getOutputStream());
             out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             writeFrame(SETTINGS, 0, 0, new byte[0]);

@@ -32,6 +32,8 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +46,10 @@ final class StalledRequestsTest {
     private static final int BUDGET_BYTES = 32 << 20;
     private static final int RESPONSE_BUDGET_BYTES = 10 << 20;
     private static final int STREAMS = 2_000;
+
+    /** Logs a stack trace for each oversized request. */
+    private static final Logger STREAM_LOG = Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerStream");
+
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String SEND_METHOD =
             MessagingServiceGrpc.getSendMessageMethod().getFullMethodName();
@@ -71,6 +77,7 @@ final class StalledRequestsTest {
 
     @AfterEach
     void stop() throws InterruptedException {
+        STREAM_LOG.setLevel(null);
         channel.shutdownNow();
         server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
     }
@@ -150,6 +157,7 @@ final class StalledRequestsTest {
 
     @Test
     void openStreamsAreLimitedForACallerThatReadsNoResponses() throws Exception {
+        STREAM_LOG.setLevel(Level.SEVERE);
         int streamsMax = RESPONSE_BUDGET_BYTES / UnreadResponseCounter.MEMORY_PER_STREAM_BYTES;
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < streamsMax + STREAMS; i++) {

@@ -49,7 +49,7 @@ final class PemCodecTest {
         if (kind.startsWith("secp")) {
             generator.initialize(new ECGenParameterSpec(kind), RANDOM);
         } else if (kind.equals("RSA")) {
-            generator.initialize(2048, RANDOM); // Longer ones take seconds to find.
+            generator.initialize(1024, RANDOM); // Longer ones take seconds to find.
         }
         return generator.generateKeyPair();
     }
