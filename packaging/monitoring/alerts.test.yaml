@@ -1,6 +1,6 @@
 # For "promtool test rules packaging/monitoring/alerts.test.yaml": each alert in a case where it comes, and in one where it does not.
 rule_files: [alerts.yaml]
-evaluation_interval: 30s
+evaluation_interval: 1m
 tests:
   - name: "ArgosyProcessDown: a process that answers, one that does not, and one that is none of Argosy"
     interval: 1m

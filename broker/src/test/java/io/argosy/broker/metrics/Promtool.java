@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -39,11 +40,14 @@ public final class Promtool {
 
     /** What it says in the folder of the alerts; it must succeed. */
     public String run(String... arguments) throws Exception {
-        Process process = new ProcessBuilder(Stream.concat(Stream.of(program.toString()), Arrays.stream(arguments))
-                        .toList())
+        ProcessBuilder builder = new ProcessBuilder(
+                        Stream.concat(Stream.of(program.toString()), Arrays.stream(arguments))
+                                .toList())
                 .directory(AlertRules.DIRECTORY.toFile())
-                .redirectErrorStream(true)
-                .start();
+                .redirectErrorStream(true);
+        // One thread and fewer garbage collections need less CPU time.
+        builder.environment().putAll(Map.of("GOMAXPROCS", "1", "GOGC", "400"));
+        Process process = builder.start();
         try {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();

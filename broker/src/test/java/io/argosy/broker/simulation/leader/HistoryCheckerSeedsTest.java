@@ -66,10 +66,12 @@ class HistoryCheckerSeedsTest {
         return lastSeeds.values().stream().mapToLong(Long::longValue);
     }
 
+    /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has one flood. */
     private static LongStream regressionSeeds() {
         return IntStream.range(0, REGRESSION_SEEDS.length)
                 .filter(i -> CaseSampler.includes(i, 10))
-                .mapToLong(i -> REGRESSION_SEEDS[i]);
+                .mapToLong(i -> REGRESSION_SEEDS[i])
+                .filter(seed -> LongRun.ENABLED || Script.Scenario.of(seed) != Script.Scenario.FLOOD);
     }
 
     @Test
