@@ -5,11 +5,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Sends requests in parallel, one thread each, so that the timeouts of unresponsive servers do not add up. */
 public final class ParallelRequests {
+
+    /** Runs each task at once, on an idle thread or a new one. */
+    static final Executor THREADS = Executors.newCachedThreadPool(DaemonThreads.named("admin-request"));
 
     private ParallelRequests() {}
 
@@ -19,10 +23,8 @@ public final class ParallelRequests {
      * @return a supplier for each target, in order, that waits for the response or throws the request's exception
      */
     public static <A, B> List<Supplier<B>> start(List<A> targets, Function<A, B> request) {
-        Executor oneThreadEach =
-                task -> DaemonThreads.named("admin-request").newThread(task).start();
         return targets.stream()
-                .map(each -> CompletableFuture.supplyAsync(() -> request.apply(each), oneThreadEach))
+                .map(each -> CompletableFuture.supplyAsync(() -> request.apply(each), THREADS))
                 .toList()
                 .stream()
                 .<Supplier<B>>map(response -> () -> join(response))

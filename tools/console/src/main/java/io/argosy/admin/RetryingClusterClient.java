@@ -6,7 +6,6 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.Producer;
 import io.argosy.client.SimpleConsumer;
-import io.argosy.wire.grpc.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -63,7 +62,7 @@ public final class RetryingClusterClient implements AutoCloseable {
     public <T> T request(Duration time, Function<ArgosyClient, T> request) {
         AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
         FutureTask<T> response = new FutureTask<>(() -> retry(request, last));
-        DaemonThreads.named("cluster-request").newThread(response).start();
+        ParallelRequests.THREADS.execute(response);
         try {
             try {
                 return response.get(time.toNanos(), TimeUnit.NANOSECONDS);

@@ -18,7 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 public final class TopicRouteWaiter {
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
-    private static final long POLL_NANOS = Duration.ofMillis(20).toNanos();
+    private static final long PAUSE_NANOS_MIN = Duration.ofMillis(20).toNanos();
+    private static final long PAUSE_NANOS_MAX = Duration.ofMillis(160).toNanos();
 
     private TopicRouteWaiter() {}
 
@@ -27,8 +28,10 @@ public final class TopicRouteWaiter {
         String where = place.group().name();
         int queues = place.response().getQueueCount();
         long startNanos = System.nanoTime();
+        long pauseNanos = PAUSE_NANOS_MIN;
         while (!isWaitOver(cluster, topic, where, queues) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
-            LockSupport.parkNanos(POLL_NANOS);
+            LockSupport.parkNanos(pauseNanos);
+            pauseNanos = Math.min(2 * pauseNanos, PAUSE_NANOS_MAX);
         }
     }
 
