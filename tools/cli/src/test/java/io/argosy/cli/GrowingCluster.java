@@ -8,6 +8,7 @@ import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
@@ -17,7 +18,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -83,14 +86,15 @@ abstract class GrowingCluster {
         TestClusters.awaitReady(brokers.values(), namesrv);
         brokers.keySet()
                 .forEach(group -> await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                        .until(() -> countLeadersKnownTo(group) == brokers.size()));
+                        .until(() -> groupsWithLeaderKnownTo(group).equals(brokers.keySet())));
     }
 
-    private long countLeadersKnownTo(String group) {
+    private Set<String> groupsWithLeaderKnownTo(String group) {
         try (ArgosyClient client = client(group)) {
             return client.describeCluster().groups().stream()
                     .filter(each -> each.leaderId().isPresent())
-                    .count();
+                    .map(ClusterDescription.Group::name)
+                    .collect(Collectors.toSet());
         }
     }
 
@@ -102,7 +106,7 @@ abstract class GrowingCluster {
     final void kill(String group, String witness) {
         requireNonNull(brokers.remove(group)).kill();
         await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                .until(() -> countLeadersKnownTo(witness) == brokers.size());
+                .until(() -> groupsWithLeaderKnownTo(witness).equals(brokers.keySet()));
     }
 
     @AfterAll
