@@ -69,7 +69,9 @@ final class PackedJarsIT {
     @ValueSource(classes = {ArgosyClient.class, ArgosyCluster.class})
     void awsSdkIsNotPacked(Class<?> member) throws Exception {
         try (ZipFile jar = jarOf(member)) {
-            assertThat(fileNamesIn(jar)).isNotEmpty().noneMatch(file -> file.matches(".*(awssdk|archive/s3).*"));
+            assertThat(fileNamesIn(jar))
+                    .isNotEmpty()
+                    .noneMatch(file -> file.contains("awssdk") || file.contains("archive/s3"));
         }
     }
 

@@ -38,24 +38,21 @@ final class CliContractTest {
     private static final String UNUSED_ADDRESS =
             "127.0.0.1:" + FreePort.address().getPort();
 
-    /** Shared by the tests that only inspect commands, because building all of them is slow. */
-    private static final List<CommandLine> COMMANDS = commands(ArgosyMain.commandLine());
+    private static final List<CommandLine> COMMANDS = commands(CommandTree.ROOT);
 
     @TempDir
     private Path directory;
 
     @Test
-    void everyCommandHasHelpAndADescription() {
+    void everyCommandAndOptionHasADescription() {
         for (CommandLine command : COMMANDS) {
             if (command.getCommandSpec().helpCommand()) {
                 continue;
             }
-            String usage = command.getUsageMessage();
 
             assertThat(command.getCommandSpec().usageMessage().description())
                     .as(command.getCommandSpec().qualifiedName())
                     .isNotEmpty();
-            assertThat(usage).contains("--help");
             assertThat(command.getCommandSpec().options())
                     .allSatisfy(option -> assertThat(option.description())
                             .as(option.longestName())
@@ -244,7 +241,7 @@ final class CliContractTest {
 
     @Test
     void lazyCommandLoadingDoesNotChangeHelpOrErrors() {
-        CommandLine all = ArgosyMain.commandLine();
+        CommandLine all = Run.commandLineFor();
         for (String line : List.of(
                 "-e",
                 "--help topic list",
@@ -306,13 +303,16 @@ final class CliContractTest {
 
     @Test
     void completionScriptsAreGenerated() {
-        Run.of("generate-completion").assertSucceeded().assertOutContains("complete -F", "argosy");
+        assertThat(Run.of("generate-completion").assertSucceeded().out())
+                .contains("complete -F", "argosy")
+                .doesNotContain("UNSPECIFIED", "UNRECOGNIZED", "TOPIC_TYPE")
+                .contains("(\"normal\" \"fifo\" \"priority\")", "(\"read-write\" \"read\" \"write\" \"none\")");
     }
 
     @Test
     void everyCompletionCandidateIsAccepted() {
         int offered = 0;
-        CommandLine root = ArgosyMain.commandLine();
+        CommandLine root = Run.commandLineFor();
         for (CommandLine command : commands(root)) {
             List<String> args = List.of(command.getCommandSpec().qualifiedName().split(" ", -1));
             for (OptionSpec option : command.getCommandSpec().options()) {
@@ -332,9 +332,6 @@ final class CliContractTest {
             }
         }
         assertThat(offered).isGreaterThan(20);
-        assertThat(Run.of("generate-completion").out())
-                .doesNotContain("UNSPECIFIED", "UNRECOGNIZED", "TOPIC_TYPE")
-                .contains("(\"normal\" \"fifo\" \"priority\")", "(\"read-write\" \"read\" \"write\" \"none\")");
     }
 
     /** The completion script stores an option's candidates under its parameter label. */

@@ -16,7 +16,7 @@ final class CliReferenceTest {
 
     @Test
     void referenceIsUpToDate() throws IOException {
-        Map<String, String> pages = CliReference.pages(ArgosyMain.commandLine().getCommandSpec());
+        Map<String, String> pages = CliReference.pages(CommandTree.ROOT.getCommandSpec());
         if (System.getProperty("argosy.golden", "").equals("write")) {
             Files.createDirectories(DIRECTORY);
             for (Map.Entry<String, String> page : pages.entrySet()) {

@@ -15,13 +15,17 @@ final class CommandHelpTest {
 
     @Test
     void helpOfEveryCommandShowsAValidExampleOfThatCommand() {
-        CommandLine root = ArgosyMain.commandLine();
+        CommandLine root = Run.commandLineFor();
         List<CommandSpec> commands = CompletionCommand.withSubcommands(root)
                 .map(CommandLine::getCommandSpec)
-                .filter(command -> !command.usageMessage().hidden())
                 .toList();
 
         assertThat(commands).hasSizeGreaterThan(100).allSatisfy(command -> {
+            String usage = command.commandLine().getUsageMessage();
+            assertThat(usage).contains("--help");
+            if (command.usageMessage().hidden()) {
+                return;
+            }
             assertThat(CommandHelp.examples(command))
                     .as(command.qualifiedName())
                     .isNotEmpty();
@@ -40,7 +44,7 @@ final class CommandHelpTest {
                 assertThat(called.get(called.size() - 1).getSubcommands())
                         .as(example)
                         .isEmpty();
-                assertThat(command.commandLine().getUsageMessage()).contains(example);
+                assertThat(usage).contains(example);
             }
         });
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import picocli.CommandLine;
 final class GoldenNamesTest {
 
     private static final Path GOLDEN_DIRECTORY = Path.of("src/test/resources/golden");
+    private static final ObjectReader JSON = new ObjectMapper().readerFor(JsonNode.class);
 
     @TempDir
     private Path directory;
@@ -34,7 +36,7 @@ final class GoldenNamesTest {
     @Test
     void noCommandOrOptionIsRemoved() throws IOException {
         SortedSet<String> names = new TreeSet<>();
-        addOptions(ArgosyMain.commandLine(), names);
+        addOptions(CommandTree.ROOT, names);
 
         assertNoNameIsRemoved("commands.txt", names);
     }
@@ -65,7 +67,10 @@ final class GoldenNamesTest {
             names.addAll(Files.readAllLines(golden));
             Files.write(golden, names);
         }
-        assertThat(names).containsAll(Files.readAllLines(golden));
+        assertThat(Files.readAllLines(golden))
+                .filteredOn(name -> !names.contains(name))
+                .as("removed names")
+                .isEmpty();
     }
 
     private void runAdminCommands(SortedSet<String> fields) throws IOException {
@@ -196,8 +201,7 @@ final class GoldenNamesTest {
     private static void addOutputFields(Run run, SortedSet<String> fields) throws IOException {
         String printed = run.out()
                 + run.err().lines().filter(line -> line.startsWith("{")).reduce("", String::concat);
-        try (MappingIterator<JsonNode> documents =
-                new ObjectMapper().readerFor(JsonNode.class).readValues(printed.getBytes(UTF_8))) {
+        try (MappingIterator<JsonNode> documents = JSON.readValues(printed.getBytes(UTF_8))) {
             while (documents.hasNext()) {
                 JsonNode document = documents.next();
                 addFields(document.get("kind").asText(), "", document, fields);

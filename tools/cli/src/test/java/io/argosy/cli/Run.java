@@ -23,6 +23,8 @@ import picocli.CommandLine;
  */
 public record Run(int exitCode, String out, String err) {
 
+    private static final ObjectMapper JSON = new ObjectMapper();
+
     public static Run of(String... args) {
         return runWithOutputTo(new StringWriter(), new StringWriter(), args);
     }
@@ -76,7 +78,7 @@ public record Run(int exitCode, String out, String err) {
 
     /** Returns the exit code. A command without {@code --timeout} gets {@link TestClusters#TIMEOUT}. */
     public static int execute(PrintWriter out, PrintWriter err, String... args) {
-        return ArgosyMain.commandLineFor(splitArgs(args))
+        return commandLineFor(splitArgs(args))
                 .setOut(out)
                 .setErr(err)
                 .setExecutionStrategy(parsed -> {
@@ -86,6 +88,16 @@ public record Run(int exitCode, String out, String err) {
                     return new CommandLine.RunLast().execute(parsed);
                 })
                 .execute(splitArgs(args));
+    }
+
+    /**
+     * Builds the model on another thread. Picocli throws and catches exceptions for every option, and recording JUnit's
+     * deep stack in them is slow.
+     */
+    static CommandLine commandLineFor(String... words) {
+        return ParallelRequests.start(List.<String[]>of(words), ArgosyMain::commandLineFor)
+                .get(0)
+                .get();
     }
 
     /** Runs a command with the cluster secret. */
@@ -107,7 +119,7 @@ public record Run(int exitCode, String out, String err) {
 
     public JsonNode json() throws IOException {
         assertThat(out).as(err).isNotEmpty();
-        return new ObjectMapper().readTree(out);
+        return JSON.readTree(out);
     }
 
     /** Returns the rows of a list that was printed as JSON. */

@@ -19,6 +19,7 @@ import io.argosy.namesrv.Namesrv;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -93,9 +94,18 @@ public final class TestClusters {
     /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */
     public static BrokerConfig.Raft raftConfig(int replicas) {
         return new BrokerConfig.Raft(
-                RaftConfig.ElectionTiming.withLongTestTimeouts(replicas),
+                timing(replicas),
                 RaftConfig.ReplicationLimits.DEFAULT,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30));
+    }
+
+    /** The ordinary run sends fewer heartbeats, which cause most of an idle cluster's CPU load. */
+    public static RaftConfig.ElectionTiming timing(int replicas) {
+        var timing = RaftConfig.ElectionTiming.withLongTestTimeouts(replicas);
+        return LongRun.PRODUCTION_HEARTBEATS || replicas == 1
+                ? timing
+                : new RaftConfig.ElectionTiming(
+                        timing.tick(), Duration.ofMillis(150), timing.electionMin(), timing.electionMax());
     }
 
     /** Waits until servers that a test started itself pass {@link ClusterReadiness}. */

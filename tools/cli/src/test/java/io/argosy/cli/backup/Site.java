@@ -92,8 +92,7 @@ final class Site implements AutoCloseable {
                 .withGroup(id.group)
                 .withBackup(BackupConfig.toDirectory(backupDir, Duration.ofMillis(100), Duration.ofSeconds(2)))
                 .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.ElectionTiming.withLongTestTimeouts(
-                                own.addresses().size()),
+                        TestClusters.timing(own.addresses().size()),
                         RaftConfig.ReplicationLimits.DEFAULT,
                         new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 24 << 20)));
     }

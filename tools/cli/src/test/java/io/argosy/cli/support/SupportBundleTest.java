@@ -113,6 +113,8 @@ final class SupportBundleTest extends ClusterPerClass {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:-BytecodeVerificationRemote",
                         "-Dkeystore.pkcs12.keyPbeIterationCount=1",
                         "-Duser.home=" + directory,
                         "-cp",
