@@ -67,10 +67,10 @@ final class Producer extends ClientProcess {
      * The messages of one request.
      *
      * @param acceptedIds the messages that an attempt stored while the broker rejected others
-     * @param timedOutIds the messages whose own entry in a response reported an unknown outcome
+     * @param unknownOutcomeIds the messages that an attempt may have stored
      */
     private record Task(
-            List<SentMessage> messages, FollowUp followUp, Set<String> acceptedIds, Set<String> timedOutIds) {}
+            List<SentMessage> messages, FollowUp followUp, Set<String> acceptedIds, Set<String> unknownOutcomeIds) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<String, Integer> queueCountsByTopic = new HashMap<>();
@@ -119,7 +119,7 @@ final class Producer extends ClientProcess {
             } else if (PendingBatchSend.supportsMessage(first)) {
                 attemptSend(task, PendingBatchSend.request(simulation, task.messages, queueOf(first)), 1);
             } else {
-                attemptSend(task, 1, false);
+                attemptSend(task, 1);
             }
         }
     }
@@ -130,7 +130,7 @@ final class Producer extends ClientProcess {
             if (tries < ATTEMPTS_MAX) {
                 schedule(random.nextLong(VirtualTime.SECOND), () -> attemptSend(task, batch, tries + 1));
             } else {
-                retry(task, tries, true);
+                retryAfterUnknownOutcome(task, tries);
             }
         };
         call(
@@ -156,7 +156,7 @@ final class Producer extends ClientProcess {
             if (tries < ATTEMPTS_MAX) {
                 schedule(random.nextLong(VirtualTime.SECOND), () -> sendMultiQueue(task, batches, tries + 1));
             } else {
-                retry(task, tries, true);
+                retryAfterUnknownOutcome(task, tries);
             }
         };
         call(
@@ -251,7 +251,7 @@ final class Producer extends ClientProcess {
                 again);
     }
 
-    private void attemptSend(Task task, int tries, boolean unknown) {
+    private void attemptSend(Task task, int tries) {
         call(
                 "SendMessage",
                 SendMessageRequest.newBuilder()
@@ -273,6 +273,8 @@ final class Producer extends ClientProcess {
                                     () -> runFollowUp(sent, task.followUp, entry));
                         }
                         sendNext();
+                    } else if (code == Code.PROXY_TIMEOUT) {
+                        retryAfterUnknownOutcome(task, tries);
                     } else {
                         if (code == Code.TOO_MANY_REQUESTS) {
                             simulation
@@ -284,10 +286,10 @@ final class Producer extends ClientProcess {
                         if (code == Code.MULTIPLE_RESULTS) {
                             recordPartialResults(task, response);
                         }
-                        retry(task, tries, unknown || code == Code.PROXY_TIMEOUT);
+                        retry(task, tries);
                     }
                 },
-                () -> retry(task, tries, true));
+                () -> retryAfterUnknownOutcome(task, tries));
     }
 
     private void recordPartialResults(Task task, SendMessageResponse response) {
@@ -298,21 +300,26 @@ final class Producer extends ClientProcess {
                 task.acceptedIds.add(id);
                 simulation.checker().onStored(id, entry.getOffset());
             } else if (entry.getStatus().getCode() == Code.PROXY_TIMEOUT) {
-                task.timedOutIds.add(id);
+                task.unknownOutcomeIds.add(id);
             }
         }
     }
 
-    private void retry(Task task, int tries, boolean unknown) {
+    private void retryAfterUnknownOutcome(Task task, int tries) {
+        task.messages.forEach(sent -> task.unknownOutcomeIds.add(sent.id()));
+        retry(task, tries);
+    }
+
+    private void retry(Task task, int tries) {
         if (tries < ATTEMPTS_MAX) {
-            schedule(random.nextLong(VirtualTime.SECOND), () -> attemptSend(task, tries + 1, unknown));
+            schedule(random.nextLong(VirtualTime.SECOND), () -> attemptSend(task, tries + 1));
             return;
         }
         for (SentMessage sent : task.messages) {
             if (task.acceptedIds.contains(sent.id())) {
                 continue;
             }
-            if (unknown || task.timedOutIds.contains(sent.id())) {
+            if (task.unknownOutcomeIds.contains(sent.id())) {
                 simulation.checker().onSendOutcomeUnknown(sent.id());
             } else {
                 simulation.checker().onSendRejected(sent.id());
