@@ -4,7 +4,11 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -15,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -23,15 +28,22 @@ import java.util.function.Consumer;
  * of its own, and the listener is called before propose returns (unless another thread is applying: then that one does
  * it). Proposals can be held back, and refused. Give {@link #entries} to a new node to see a restart.
  */
-public final class SingleNodeRaft extends StubRaftNode {
+public final class SingleNodeRaft implements RaftNode {
+
+    private static final ReplicaId SELF = new ReplicaId(1);
+    private static final UUID GROUP_UUID = new UUID(2, 2);
+    private static final UUID STORE_UUID = new UUID(1, 1);
 
     private record PendingProposal(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {}
 
     private final StateMachine stateMachine;
     private final List<LogEntry> entries = new ArrayList<>();
     private final Queue<PendingProposal> pendingProposals = new ArrayDeque<>();
+    private final Queue<CompletableFuture<Long>> pendingReads = new ArrayDeque<>();
     private Optional<ProposeResult> rejection = Optional.empty();
     private boolean commitsPaused;
+    private boolean readsPaused;
+    private int readCount;
     private long lastUnreadableIndex;
     private long logBytes;
     private boolean applying;
@@ -85,6 +97,38 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     public synchronized void acceptAllProposals() {
         rejection = Optional.empty();
+    }
+
+    /** Gives this result to the proposals that {@link #pauseCommits} holds back. They enter no log. */
+    public void failPendingProposals(ProposeResult result) {
+        drain(pendingProposals).forEach(proposal -> proposal.listener.accept(result));
+    }
+
+    /** Calls of {@link #readIndex} wait from now on, until {@link #resumeReads} or {@link #failPendingReads}. */
+    public synchronized void pauseReads() {
+        readsPaused = true;
+    }
+
+    public void resumeReads() {
+        synchronized (this) {
+            readsPaused = false;
+        }
+        drain(pendingReads).forEach(read -> read.complete(status().appliedIndex()));
+    }
+
+    public void failPendingReads() {
+        drain(pendingReads).forEach(read -> read.completeExceptionally(new NotLeaderException("deposed")));
+    }
+
+    private synchronized <T> List<T> drain(Queue<T> pending) {
+        List<T> all = List.copyOf(pending);
+        pending.clear();
+        return all;
+    }
+
+    /** Returns the number of calls of {@link #readIndex}. */
+    public synchronized int readCount() {
+        return readCount;
     }
 
     /** Returns the number of different arrays into which entries have been read. */
@@ -182,6 +226,12 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     @Override
     public synchronized CompletableFuture<Long> readIndex() {
+        readCount++;
+        if (readsPaused) {
+            CompletableFuture<Long> read = new CompletableFuture<>();
+            pendingReads.add(read);
+            return read;
+        }
         return isLeader
                 ? CompletableFuture.completedFuture(lastIndex())
                 : CompletableFuture.failedFuture(new NotLeaderException("told not to lead"));
@@ -198,20 +248,54 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     @Override
     public synchronized RaftStatus status() {
-        long last = lastIndex();
-
-        return status(
-                isLeader,
+        long appliedIndex = lastIndex();
+        long lastIndex = Math.max(appliedIndex, lastInheritedLogIndex);
+        return new RaftStatus(
+                SELF,
+                STORE_UUID,
+                Optional.of(membership.map(Membership::groupUuid).orElse(GROUP_UUID)),
+                membership,
+                false,
+                isLeader ? RaftRole.LEADER : RaftRole.FOLLOWER,
                 term,
                 isLeader ? Optional.of(SELF) : Optional.empty(),
+                Optional.empty(),
                 firstIndex,
-                Math.max(last, lastInheritedLogIndex),
-                last,
+                lastIndex,
+                lastIndex,
+                appliedIndex,
+                appliedIndex,
                 logBytes,
+                0,
+                List.of(),
+                List.of(),
+                false,
                 rejectsWrites,
-                membership,
-                List.of());
+                false,
+                Optional.empty(),
+                Optional.empty());
     }
+
+    @Override
+    public void scrub(long bytesPerSecond) {}
+
+    @Override
+    public ScrubStatus scrubStatus() {
+        return ScrubStatus.NONE;
+    }
+
+    @Override
+    public AdminOperations operations() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<UUID> bootstrap() {
+        return CompletableFuture.completedFuture(GROUP_UUID);
+    }
+
+    @Override
+    public void close() {}
 
     @Override
     public LogReader log() {

@@ -31,6 +31,7 @@ import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftNode;
 import java.time.Duration;
 import java.time.Instant;
@@ -406,10 +407,10 @@ class ConsumeServiceTest {
     @Test
     void messagesOfACancelledReceiveAreReleasedWithoutAnAttempt() {
         f.publish(0, 2);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink cancelled = f.call("c1", receiveRequest("g"));
         cancelled.cancel();
-        f.raft.setReadsPaused(false);
+        f.raft.resumeReads();
         f.loop.runUntilIdle();
 
         Sink next = f.call("c2", receiveRequest("g"));
@@ -444,11 +445,11 @@ class ConsumeServiceTest {
     @Test
     void cancelledReceiveDoesNotReleaseMessagesDeliveredToItsRetry() {
         f.publish(0, 1);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink first = f.call("c1", pushRequest("g").setAttemptId("a"));
         first.cancel();
         Sink second = f.call("c1", pushRequest("g").setAttemptId("a"));
-        f.raft.setReadsPaused(false);
+        f.raft.resumeReads();
         f.loop.runUntilIdle();
 
         assertThat(second.ids()).containsExactly("M0-0");
@@ -461,11 +462,11 @@ class ConsumeServiceTest {
     @Test
     void deposedLeaderAnswersAnOutOfRangePullWithNotLeader() {
         f.publish(0, 1);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink pulled = f.pull(3, 0);
         assertThat(pulled.hasResponse()).isFalse();
 
-        f.raft.failReads();
+        f.raft.failPendingReads();
         f.loop.runUntilIdle();
 
         assertThat(pulled.notLeader).isTrue();
@@ -474,11 +475,11 @@ class ConsumeServiceTest {
     @Test
     void messagesAreDeliveredOnlyAfterLeadershipIsConfirmed() {
         f.publish(0, 1);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink received = f.call("c1", receiveRequest("g"));
         assertThat(received.hasResponse()).isFalse();
 
-        f.raft.setReadsPaused(false);
+        f.raft.resumeReads();
         f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
@@ -506,12 +507,12 @@ class ConsumeServiceTest {
         proposeWithoutCommit();
         Sink received = f.call("c1", receiveRequest("g"));
         commitProposals();
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
 
         f.publish(0, 1);
 
         assertThat(received.hasResponse()).isFalse();
-        f.raft.failReads();
+        f.raft.failPendingReads();
         f.loop.runUntilIdle();
         assertThat(received.notLeader).isTrue();
     }
@@ -533,14 +534,14 @@ class ConsumeServiceTest {
         proposeWithoutCommit();
         f.publish(0, 1);
 
-        f.raft.becomeLeader(3, true);
+        f.becomeLeader(3);
         commitProposals();
 
         assertThat(received.notLeader).isTrue();
     }
 
     private void proposeWithoutCommit() {
-        f.raft.mode(SingleReplicaLog.Mode.HOLD);
+        f.raft.pauseCommits();
         f.consumeService
                 .dependencies()
                 .proposer()
@@ -548,17 +549,17 @@ class ConsumeServiceTest {
     }
 
     private void commitProposals() {
-        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.raft.resumeCommits();
         f.loop.advance(java.time.Duration.ofMillis(100));
     }
 
     @Test
     void deposedLeaderDeliversNothing() {
         f.publish(0, 1);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink received = f.call("c1", receiveRequest("g"));
 
-        f.raft.failReads();
+        f.raft.failPendingReads();
         f.loop.runUntilIdle();
 
         assertThat(received.notLeader).isTrue();
@@ -584,7 +585,7 @@ class ConsumeServiceTest {
         Sink receive = f.call("c1", receiveRequest("g"));
         Sink pull = f.pull(0, 0);
 
-        f.raft.becomeLeader(2, false);
+        f.loseLeadership(2);
         f.loop.runUntilIdle();
 
         assertThat(receive.notLeader).isTrue();
@@ -594,15 +595,15 @@ class ConsumeServiceTest {
 
     @Test
     void newLeaderServesOnlyAfterItsReadBarrierCompletes() {
-        f.raft.becomeLeader(1, false);
+        f.loseLeadership(1);
         f.loop.runUntilIdle();
         f.publish(0, 1);
-        f.raft.setReadsPaused(true);
-        f.raft.becomeLeader(2, true);
+        f.raft.pauseReads();
+        f.becomeLeader(2);
         Sink received = f.call("c1", receiveRequest("g"));
         assertThat(received.hasResponse()).isFalse();
 
-        f.raft.setReadsPaused(false);
+        f.raft.resumeReads();
         f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
@@ -644,7 +645,7 @@ class ConsumeServiceTest {
 
         f.changeLeader();
 
-        assertThat(f.raft.entries).isEmpty();
+        assertThat(f.raft.entries()).isEmpty();
         assertThat(f.ackCode("g", first.handle(3))).isEqualTo(Code.OK);
         assertThat(f.changeInvisibility("g", first.handle(4), 20).changeInvisibilityCode())
                 .isEqualTo(Code.OK);
@@ -706,17 +707,17 @@ class ConsumeServiceTest {
             handles.addAll(f.call("c1", receiveRequest("g")).handles());
         }
         f.advanceTime(100);
-        int before = f.raft.entries.size();
-        f.raft.mode(SingleReplicaLog.Mode.HOLD);
+        int before = f.raft.entries().size();
+        f.raft.pauseCommits();
 
         List<Sink> sinks = handles.stream().map(handle -> f.ack("g", handle)).toList();
         f.loop.runUntilIdle();
         assertThat(sinks).noneMatch(Sink::hasResponse);
-        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.raft.resumeCommits();
         f.loop.runUntilIdle();
 
         assertThat(sinks).allMatch(sink -> sink.ackResponse().getStatus().getCode() == Code.OK);
-        assertThat(f.raft.entries.size() - before).isLessThanOrEqualTo(2);
+        assertThat(f.raft.entries().size() - before).isLessThanOrEqualTo(2);
         assertThat(f.progress(0).baseOffset()).isEqualTo(1024);
     }
 
@@ -728,7 +729,7 @@ class ConsumeServiceTest {
 
         f.advanceTime(50);
 
-        assertThat(f.raft.entries).hasSize(1);
+        assertThat(f.raft.entries()).hasSize(1);
         assertThat(f.progress(0).leases()).hasSize(2);
     }
 
@@ -738,11 +739,11 @@ class ConsumeServiceTest {
         f.publish(0, 2);
         f.call("c1", receiveRequest("g"));
         f.advanceTime(10_000);
-        f.raft.mode(SingleReplicaLog.Mode.HOLD);
+        f.raft.pauseCommits();
         Sink unknown = f.call("c2", receiveRequest("g"));
         assertThat(unknown.deliveryAttempt(0)).isEqualTo(2);
         f.restart();
-        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.raft.resumeCommits();
 
         assertThat(f.call("c3", receiveRequest("g")).deliveryAttempt(0)).isEqualTo(1);
 
@@ -754,7 +755,7 @@ class ConsumeServiceTest {
     void unreplicatedLeaseChangeDoesNotInvalidateTheReceiptHandle() {
         f.publish(0, 1);
         String handle = f.call("c1", pushRequest("g")).handle(0);
-        f.raft.mode(SingleReplicaLog.Mode.BUSY);
+        f.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         for (int i = 0; i < 2; i++) {
             Sink rejected = f.changeInvisibility("g", handle, 1);
             f.advanceTime(3_000);
@@ -766,12 +767,12 @@ class ConsumeServiceTest {
     void ackWaitsAndRetriesWhileTheLogIsBusy() {
         f.publish(0, 1);
         Sink received = f.call("c1", receiveRequest("g"));
-        f.raft.mode(SingleReplicaLog.Mode.BUSY);
+        f.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         Sink acked = f.ack("g", received.handle(0));
         f.advanceTime(1_000);
         assertThat(acked.hasResponse()).isFalse();
 
-        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.raft.acceptAllProposals();
         f.advanceTime(20);
 
         assertOk(acked.ackResponse().getStatus());
@@ -781,7 +782,7 @@ class ConsumeServiceTest {
     void retriesOnABusyLogTimeOut() {
         f.publish(0, 1);
         Sink received = f.call("c1", receiveRequest("g"));
-        f.raft.mode(SingleReplicaLog.Mode.BUSY);
+        f.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
 
         Sink acked = f.ack("g", received.handle(0));
         f.advanceTime(3_000);
@@ -793,11 +794,11 @@ class ConsumeServiceTest {
     void ackWithUnknownOutcomeIsForwardedToTheNewLeader() {
         f.publish(0, 1);
         Sink received = f.call("c1", receiveRequest("g"));
-        f.raft.mode(SingleReplicaLog.Mode.HOLD);
+        f.raft.pauseCommits();
         Sink acked = f.ack("g", received.handle(0));
         f.loop.runUntilIdle();
 
-        f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
+        f.raft.failPendingProposals(new ProposeResult.Indeterminate(1));
         f.loop.runUntilIdle();
 
         assertThat(acked.notLeader).isTrue();
@@ -807,7 +808,7 @@ class ConsumeServiceTest {
     void leaseChangeWithUnknownOutcomeIsNotRetried() {
         f.publish(0, 1);
         Sink received = f.call("c1", receiveRequest("g"));
-        f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
+        f.raft.rejectProposalsWith(new ProposeResult.Indeterminate(1));
 
         Sink changed = f.changeInvisibility("g", received.handle(0), 20);
 
@@ -819,9 +820,9 @@ class ConsumeServiceTest {
     void leaderDiscardsUncommittedLeasesWhenAProposalIsLost() {
         f.publish(0, 2);
         f.call("c1", receiveRequest("g").setBatchSize(1));
-        f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
+        f.raft.rejectProposalsWith(new ProposeResult.Indeterminate(1));
         f.advanceTime(50);
-        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.raft.acceptAllProposals();
 
         Sink received = f.call("c2", receiveRequest("g"));
         f.advanceTime(50);
@@ -1043,7 +1044,7 @@ class ConsumeServiceTest {
                 .isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
         assertThat(f.call("", receiveRequest("g")).receiveStatusCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
         f.advanceTime(100);
-        assertThat(f.raft.entries).isEmpty();
+        assertThat(f.raft.entries()).isEmpty();
     }
 
     /** Applications match this text. */
@@ -1197,11 +1198,11 @@ class ConsumeServiceTest {
     @Test
     void reelectedLeaderSendsNoDeliveryOfItsEarlierTerm() {
         f.publish(0, 1);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink before = f.call("c", receiveRequest("g"));
 
         f.changeLeader();
-        f.raft.setReadsPaused(false);
+        f.raft.resumeReads();
         f.loop.runUntilIdle();
 
         assertThat(before.notLeader).isTrue();
@@ -1215,12 +1216,12 @@ class ConsumeServiceTest {
         String used = f.call("c", receiveRequest("g")).handle(0);
         f.changeInvisibility("g", used, 60);
         f.advanceTime(100);
-        f.raft.setReadsPaused(true);
+        f.raft.pauseReads();
         Sink acknowledged = f.ack("g", used);
         Sink changed = f.changeInvisibility("g", used, 60);
         f.loop.runUntilIdle();
 
-        f.raft.failReads();
+        f.raft.failPendingReads();
         f.loop.runUntilIdle();
 
         assertThat(acknowledged.notLeader).isTrue();

@@ -11,8 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
+import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
@@ -28,11 +30,12 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.DeletionCounts;
 import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.group.MapStore;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -52,6 +55,7 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.LogEntry;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import java.nio.ByteBuffer;
@@ -89,8 +93,9 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     long offsetLookupCount;
 
     final ManualLoop loop = new ManualLoop();
-    final MapStore store = new MapStore();
-    final SingleReplicaLog raft;
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private FakeLeadership leadership;
+    SingleNodeRaft raft;
     ConsumerGroupTable groupTable;
     ConsumeService consumeService;
     Optional<RuntimeException> readFailure = Optional.empty();
@@ -126,10 +131,26 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     ConsumingFixture(ConsumeConfig config, LeaderMemoryBudget memory) {
         this.config = config;
         this.memory = memory;
+        start(List.of(), 1);
+    }
+
+    private void start(List<LogEntry> log, long term) {
         groupTable = loadGroupTable();
-        raft = new SingleReplicaLog(store, groupTable);
+        BrokerStateMachine machine = new BrokerStateMachine(store, List.of(groupTable));
+        raft = new SingleNodeRaft(machine, log);
+        leadership = new FakeLeadership();
+        becomeLeader(term);
         consumeService = createConsumeService();
         loop.runUntilIdle();
+    }
+
+    void becomeLeader(long term) {
+        raft.becomeLeaderInTerm(term);
+        leadership.becomeLeader(term, 1);
+    }
+
+    void loseLeadership(long term) {
+        leadership.loseLeader(term);
     }
 
     private ConsumerGroupTable loadGroupTable() {
@@ -143,7 +164,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 new ConsumeService.Dependencies(
                         raft,
                         new CommandProposer(raft, new NoResults()),
-                        raft,
+                        leadership,
                         this,
                         new TopicAccessChecker(this, authorizer),
                         groupTable,
@@ -168,25 +189,22 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     /** Another process takes over with what is in the store. */
     void restart() {
-        raft.becomeLeader(raft.view().term(), false);
+        loseLeadership(leadership.view().term());
         loop.runUntilIdle();
-        groupTable = loadGroupTable();
-        raft.applier(groupTable);
-        raft.becomeLeader(raft.view().term() + 1, true);
-        consumeService = createConsumeService();
-        loop.runUntilIdle();
+        store.flush();
+        start(raft.entries(), leadership.view().term() + 1);
     }
 
     /** This replica loses leadership and gets it back. */
     void changeLeader() {
-        raft.becomeLeader(raft.view().term(), false);
+        loseLeadership(leadership.view().term());
         loop.runUntilIdle();
-        raft.becomeLeader(raft.view().term() + 1, true);
+        becomeLeader(leadership.view().term() + 1);
         loop.runUntilIdle();
     }
 
     void assertLeadershipLossFreesMemory() {
-        raft.becomeLeader(raft.view().term(), false);
+        loseLeadership(leadership.view().term());
         loop.runUntilIdle();
         LeaderMemoryAssertions.assertAllFreed(memory);
     }

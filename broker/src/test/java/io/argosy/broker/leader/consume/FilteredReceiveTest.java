@@ -136,14 +136,14 @@ class FilteredReceiveTest {
         for (int i = 0; i < 10; i++) {
             f.ackCode("g", ofB.handle(i));
         }
-        int before = f.raft.entries.size();
+        int before = f.raft.entries().size();
 
         f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("a")));
         f.expireClient("c2");
         f.advanceTime(20_000);
 
         assertThat(f.progress(0).baseOffset()).isZero();
-        assertThat(f.raft.entries.subList(before, f.raft.entries.size())).isEmpty();
+        assertThat(f.raft.entries().subList(before, f.raft.entries().size())).isEmpty();
     }
 
     @Test

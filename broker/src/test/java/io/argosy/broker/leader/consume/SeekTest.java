@@ -11,6 +11,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.proto.v2.Code;
+import io.argosy.raft.ProposeResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +80,7 @@ class SeekTest {
         f.publish(0, 5);
         f.call("c1", pushRequest("g"));
         f.advanceTime(100);
-        f.raft.mode(SingleReplicaLog.Mode.BUSY);
+        f.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         List<Outcome<?>> responses = new ArrayList<>();
         f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), responses::add);
         f.advanceTime(5000);
@@ -87,7 +88,7 @@ class SeekTest {
         Sink next = f.call("c2", pushRequest("g"));
         assertThat(next.hasResponse()).isFalse();
 
-        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.raft.acceptAllProposals();
         f.advanceTime(100);
 
         assertThat(next.ids()).hasSize(5);
@@ -142,7 +143,7 @@ class SeekTest {
         f.publish(0, 5);
         f.call("c1", receiveRequest("g"));
         f.advanceTime(100);
-        f.raft.becomeLeader(1, false);
+        f.loseLeadership(1);
         f.loop.runUntilIdle();
 
         assertThat(seek(4)).isInstanceOf(Outcome.NotLeader.class);

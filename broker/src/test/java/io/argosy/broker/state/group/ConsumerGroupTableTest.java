@@ -10,6 +10,7 @@ import io.argosy.broker.state.group.ProgressChange.Opened;
 import io.argosy.broker.state.group.ProgressChange.PullCommitted;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicTable;
 import java.nio.ByteBuffer;
@@ -50,7 +51,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void failedDeliveriesArePersistedWithOtherLeases() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 100));
         Lease nacked = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
         Lease inWork = new Lease(1, 5, 6, "me", 0, true);
@@ -74,7 +75,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void groupIsCreatedByTheFirstEntryThatReferencesIt() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
 
         apply(groupTable, store, new UpdateConsumerProgress(1000, List.of("b", "a"), List.of()));
@@ -93,7 +94,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void groupViewShowsOffsets() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 100));
         apply(
                 groupTable,
@@ -110,7 +111,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void deletedMessagesCountNeitherAsReadNorAsLag() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
         var command = progressUpdateCommand(1, new Opened(10), new Leased(10, 5, inHand), new Acked(45, 10));
         apply(newGroupTable(store, topicId -> true, readableRanges(0, 100)), store, command);
@@ -136,7 +137,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void millionsOfOutOfOrderAcksAreStoredUntilTheMissingAckArrives() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
             int count = Math.min(100_000, 3_000_000 - first);
@@ -155,7 +156,7 @@ class ConsumerGroupTableTest {
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
 
-        assertThat(store.rowsOf(StateStore.Family.PROGRESS)).hasSize(1);
+        assertThat(store.dumpRows(StateStore.Family.PROGRESS)).hasSize(1);
         assertThat(singleQueue(newGroupTable(store, topicId -> true, readableRanges(0, 3_000_000))
                                 .group("group"))
                         .baseOffset())
@@ -165,7 +166,7 @@ class ConsumerGroupTableTest {
     /** A delivered message is unread until it is acknowledged, whether or not its lease has expired. */
     @Test
     void trimmedUnackedMessagesAreCountedAsDeletedUnread() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(20, 20));
         Leased expired = new Leased(0, 4, new Lease(1, 1999, 6, "me", 0, false));
         Leased active = new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false));
@@ -176,7 +177,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void pullGroupCountsCommittedMessagesAsConsumed() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         apply(
                 newGroupTable(store, topicId -> true, readableRanges(0, 100)),
                 store,
@@ -207,7 +208,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void deletingATopicDeletesItsConsumerProgress() {
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
         apply(
                 groupTable,
@@ -220,7 +221,7 @@ class ConsumerGroupTableTest {
         store.write(batch, 2);
 
         assertThat(groupTable.copyProgress(QUEUE)).isEmpty();
-        assertThat(store.rowsOf(StateStore.Family.PROGRESS)).isEmpty();
+        assertThat(store.dumpRows(StateStore.Family.PROGRESS)).isEmpty();
     }
 
     @ParameterizedTest
@@ -228,7 +229,7 @@ class ConsumerGroupTableTest {
     void replayAfterARestartAtAnyPointProducesIdenticalState(long seed) {
         Random random = new Random(seed);
         List<UpdateConsumerProgress> log = new ArrayList<>();
-        MapStore store = new MapStore();
+        InMemoryStateStore store = new InMemoryStateStore();
         ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
         Map<GroupQueueKey, QueueProgress> ahead =
                 new java.util.TreeMap<>(java.util.Comparator.comparing(GroupQueueKey::toString));
@@ -242,10 +243,12 @@ class ConsumerGroupTableTest {
             }
         }
 
-        MapStore replayed = new MapStore();
+        InMemoryStateStore replayed = new InMemoryStateStore();
         ConsumerGroupTable follower = newGroupTable(replayed, topicId -> true, readableRanges(0, 0));
         log.forEach(command -> apply(follower, replayed, command));
-        assertThat(store.dump()).isEqualTo(replayed.dump());
+        for (StateStore.Family family : StateStore.Family.values()) {
+            assertThat(store.dumpRows(family)).isEqualTo(replayed.dumpRows(family));
+        }
         for (Map.Entry<GroupQueueKey, QueueProgress> queue : ahead.entrySet()) {
             assertThat(groupTable.copyProgress(queue.getKey())).contains(queue.getValue());
         }
@@ -292,7 +295,7 @@ class ConsumerGroupTableTest {
         return UpdateConsumerProgress.decode(new UpdateConsumerProgress(step, List.of(), changes).encode());
     }
 
-    private static void apply(ConsumerGroupTable groupTable, MapStore store, UpdateConsumerProgress command) {
+    private static void apply(ConsumerGroupTable groupTable, InMemoryStateStore store, UpdateConsumerProgress command) {
         StateStore.Batch batch = store.newBatch();
         groupTable.apply(UpdateConsumerProgress.decode(command.encode()), command.timestampMillis());
         groupTable.writeChanges(batch);

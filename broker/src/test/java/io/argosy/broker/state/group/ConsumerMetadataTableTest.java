@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.command.UpdateConsumerMetadata.Change;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class ConsumerMetadataTableTest {
 
-    private final MapStore store = new MapStore();
+    private final InMemoryStateStore store = new InMemoryStateStore();
     private ConsumerMetadataTable metadataTable = new ConsumerMetadataTable(store);
     private long logIndex;
 

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -122,6 +123,19 @@ public final class InMemoryStateStore implements StateStore {
             throw new IllegalStateException("no family " + family);
         }
         return map;
+    }
+
+    /** Returns the keys and values of a family in hexadecimal. */
+    public List<String> dumpRows(Family family) {
+        HexFormat hex = HexFormat.of();
+        lock.readLock().lock();
+        try {
+            return rowsOf(columnFamilies, family).entrySet().stream()
+                    .map(row -> hex.formatHex(row.getKey()) + " " + hex.formatHex(row.getValue()))
+                    .toList();
+        } finally {
+            lock.readLock().unlock();
+        }
     }
 
     /** From now on it is as on a disk that is full, or that has room again. */
