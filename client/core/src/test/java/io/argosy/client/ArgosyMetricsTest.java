@@ -6,17 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.EndTransactionResponse;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.wire.protocol.Statuses;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class ArgosyMetricsTest extends FakeClusterFixture {
+final class ArgosyMetricsTest extends LoopbackFixture {
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
 
@@ -38,9 +40,13 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
 
     @Test
     void everySendMethodIsCountedOnceAndTaggedWithItsOutcome() {
-        cluster.setSendHandler((replica, request) -> firstBody(request).equals("bad")
-                ? Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_MESSAGE_TAG))
-                : Optional.empty());
+        cluster.serve(
+                MessagingServiceGrpc.getEndTransactionMethod(),
+                request -> EndTransactionResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .build());
+        cluster.configure(
+                group -> group.answerSendsByBody(body -> body.equals("bad") ? Code.ILLEGAL_MESSAGE_TAG : Code.OK));
         Producer producer = client.producer().build();
         ArgosyMetrics metrics = new ArgosyMetrics(client);
         metrics.bindTo(registry);

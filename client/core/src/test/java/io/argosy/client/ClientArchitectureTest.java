@@ -5,6 +5,8 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.grpc.ClientCall;
@@ -22,8 +24,7 @@ final class ClientArchitectureTest {
                 .that()
                 .haveNameNotMatching("io\\.argosy\\.client\\.internal\\.GrpcCall(\\$.*)?")
                 .should()
-                .dependOnClassesThat()
-                .areAssignableTo(ClientCall.class)
+                .dependOnClassesThat(areSubtypesOf(ClientCall.class))
                 .check(CLASSES);
     }
 
@@ -33,8 +34,7 @@ final class ClientArchitectureTest {
                 .that()
                 .haveNameNotMatching("io\\.argosy\\.client\\.internal\\.TimerThread(\\$.*)?")
                 .should()
-                .dependOnClassesThat()
-                .areAssignableTo(ScheduledExecutorService.class)
+                .dependOnClassesThat(areSubtypesOf(ScheduledExecutorService.class))
                 .check(CLASSES);
     }
 
@@ -72,5 +72,10 @@ final class ClientArchitectureTest {
                         PushConsumer.class,
                         SimpleConsumer.class)
                 .check(CLASSES);
+    }
+
+    private static DescribedPredicate<JavaClass> areSubtypesOf(Class<?> supertype) {
+        return DescribedPredicate.describe(
+                "are subtypes of " + supertype.getName(), type -> supertype.isAssignableFrom(type.reflect()));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.HostPort;
+import io.argosy.client.sim.LoopbackCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,9 +20,9 @@ final class ClientSettingsTest {
     private static final Path EMPTY_PATH = Path.of("");
 
     @AutoClose
-    private final FakeCluster cluster = new FakeCluster(1);
+    private final LoopbackCluster cluster = new LoopbackCluster(1);
 
-    private final ArgosyClient.Builder builder = FakeCluster.clientBuilder(cluster.allEndpoints());
+    private final ArgosyClient.Builder builder = LoopbackCluster.clientBuilder(cluster.allEndpoints());
 
     ClientSettingsTest() throws IOException {}
 

@@ -6,12 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Duration;
+import io.argosy.client.sim.LoopbackCluster;
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.AckMessageResponse;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.CustomizedBackoff;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.RetryPolicy;
 import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.wire.protocol.ConsumerFailureText;
+import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -27,16 +36,16 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-final class ConsumersTest extends FakeClusterFixture {
+final class ConsumersTest extends LoopbackFixture {
 
     private static final java.time.Duration INVISIBLE_DURATION = java.time.Duration.ofSeconds(30);
     private static final java.time.Duration TIMEOUT = java.time.Duration.ofSeconds(60);
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(replicaCountFor(test));
+        cluster = new LoopbackCluster(replicaCountFor(test));
         cluster.createTopic("t", 1);
-        client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
+        client = LoopbackCluster.longTimeoutClient(cluster.allEndpoints());
     }
 
     @Test
@@ -53,13 +62,19 @@ final class ConsumersTest extends FakeClusterFixture {
             consumer.ack(messages);
         }
 
-        assertThat(cluster.ackRequests).singleElement().satisfies(request -> {
+        assertThat(cluster.requests(AckMessageRequest.class)).singleElement().satisfies(request -> {
             assertThat(request.getEntriesCount()).isEqualTo(2);
             assertThat(request.getGroup().getName()).isEqualTo("g");
         });
-        assertThat(cluster.receiveRequests.peek().getFilterExpression().getExpression())
+        assertThat(cluster.requests(ReceiveMessageRequest.class)
+                        .get(0)
+                        .getFilterExpression()
+                        .getExpression())
                 .isEqualTo("x || y");
-        assertThat(cluster.receiveRequests.peek().getInvisibleDuration().getSeconds())
+        assertThat(cluster.requests(ReceiveMessageRequest.class)
+                        .get(0)
+                        .getInvisibleDuration()
+                        .getSeconds())
                 .isEqualTo(30);
     }
 
@@ -70,7 +85,7 @@ final class ConsumersTest extends FakeClusterFixture {
             try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(1))) {
                 assertThat(consumer.receive(1, INVISIBLE_DURATION)).isEmpty();
             }
-            return !cluster.terminatedClients.isEmpty();
+            return !cluster.requests(NotifyClientTerminationRequest.class).isEmpty();
         });
     }
 
@@ -109,7 +124,11 @@ final class ConsumersTest extends FakeClusterFixture {
             consumer.ack(message);
         }
 
-        assertThat(cluster.ackRequests.peek().getEntries(0).getReceiptHandle()).startsWith("handle-new-");
+        assertThat(cluster.requests(AckMessageRequest.class)
+                        .get(0)
+                        .getEntries(0)
+                        .getReceiptHandle())
+                .endsWith("-changed");
     }
 
     @Test
@@ -132,7 +151,7 @@ final class ConsumersTest extends FakeClusterFixture {
             List<ReceivedMessage> received = new ArrayList<>();
             Thread waiting = new Thread(() -> received.addAll(consumer.receive(1, INVISIBLE_DURATION)));
             waiting.start();
-            await().until(() -> !cluster.receiveRequests.isEmpty());
+            await().until(() -> !cluster.requests(ReceiveMessageRequest.class).isEmpty());
             cluster.kill(1);
             cluster.leader(2);
             cluster.publish("t", "late");
@@ -158,11 +177,15 @@ final class ConsumersTest extends FakeClusterFixture {
 
     @Test
     void pushConsumerAcksSuccessesAndNacksFailures() {
-        cluster.setSettingsResponse(Settings.newBuilder()
+        Settings backoff = Settings.newBuilder()
                 .setBackoffPolicy(RetryPolicy.newBuilder()
                         .setMaxAttempts(3)
                         .setCustomizedBackoff(CustomizedBackoff.newBuilder()
-                                .addNext(Duration.newBuilder().setSeconds(7)))));
+                                .addNext(Duration.newBuilder().setSeconds(7))))
+                .build();
+        cluster.changeResponses(
+                TelemetryCommand.class,
+                (replica, command) -> command.toBuilder().mergeSettings(backoff).build());
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         try (PushConsumer consumer = pushConsumer(message -> {
             String body = new String(message.body(), UTF_8);
@@ -172,25 +195,25 @@ final class ConsumersTest extends FakeClusterFixture {
             }
             return body.equals("no") ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
         })) {
-            await().until(() -> cluster.telemetryCommands.size() >= 1);
+            await().until(() -> cluster.requests(TelemetryCommand.class).size() >= 1);
             for (int i = 0; i < 100; i++) {
                 cluster.publish("t", "m" + i);
             }
             cluster.publish("t", "bad");
             cluster.publish("t", "no");
 
-            await().until(() -> seen.size() == 102 && cluster.changeInvisibleDurationRequests.size() == 2);
+            await().until(() -> seen.size() == 102 && nacks().size() == 2);
             await().until(() -> ackCount() == 100);
             await().until(() -> consumer.cachedMessages() == 0);
         }
 
-        assertThat(cluster.changeInvisibleDurationRequests)
+        assertThat(nacks())
                 .allSatisfy(change ->
                         assertThat(change.getInvisibleDuration().getSeconds()).isIn(1L, 7L));
-        assertThat(cluster.changeInvisibleDurationRequests)
+        assertThat(nacks())
                 .extracting(ConsumerFailureText::readFrom)
                 .containsExactlyInAnyOrder("java.lang.IllegalStateException: cannot do this one", "");
-        assertThat(cluster.receiveRequests)
+        assertThat(cluster.requests(ReceiveMessageRequest.class))
                 .allSatisfy(receive -> assertThat(receive.getAutoRenew()).isTrue());
     }
 
@@ -202,10 +225,10 @@ final class ConsumersTest extends FakeClusterFixture {
             throw new AssertionError("not as expected");
         });
         try (consumer) {
-            await().until(() -> !cluster.changeInvisibleDurationRequests.isEmpty());
+            await().until(() -> !nacks().isEmpty());
         }
 
-        assertThat(cluster.changeInvisibleDurationRequests)
+        assertThat(nacks())
                 .extracting(ConsumerFailureText::readFrom)
                 .containsOnly("java.lang.AssertionError: not as expected");
     }
@@ -214,20 +237,31 @@ final class ConsumersTest extends FakeClusterFixture {
     @ParameterizedTest
     @EnumSource(ConsumeResult.class)
     void pushConsumerRetriesAcksAndNacksUntilAcceptedOrRejected(ConsumeResult result) {
-        cluster.nextAckErrors.addAll(List.of(Code.INTERNAL_ERROR, Code.FORBIDDEN, Code.INVALID_RECEIPT_HANDLE));
+        Queue<Code> errors =
+                new ConcurrentLinkedQueue<>(List.of(Code.INTERNAL_ERROR, Code.FORBIDDEN, Code.INVALID_RECEIPT_HANDLE));
+        cluster.changeResponses(
+                AckMessageResponse.class,
+                (replica, response) -> response.toBuilder()
+                        .setStatus(Statuses.of(errors.remove()))
+                        .build());
+        cluster.changeResponses(
+                ChangeInvisibleDurationResponse.class,
+                (replica, response) -> response.toBuilder()
+                        .setStatus(Statuses.of(errors.remove()))
+                        .build());
         cluster.publish("t", "a");
         PushConsumer consumer = pushConsumer(message -> result);
         try (consumer) {
-            await().until(cluster.nextAckErrors::isEmpty);
+            await().until(errors::isEmpty);
         }
 
-        assertThat(cluster.ackRequests.size() + cluster.changeInvisibleDurationRequests.size())
+        assertThat(cluster.requests(AckMessageRequest.class).size() + nacks().size())
                 .isEqualTo(3);
     }
 
     @Test
     void pushConsumerRetriesAfterAPartialResponse() {
-        cluster.truncateNextResponse.set(true);
+        cluster.configure(SimulatedGroup::truncateNextReceiveResponse);
         cluster.publish("t", "a");
         cluster.publish("t", "b");
         Queue<String> seen = new ConcurrentLinkedQueue<>();
@@ -253,12 +287,10 @@ final class ConsumersTest extends FakeClusterFixture {
                 })
                 .build();
         try (consumer) {
-            await().until(() -> !cluster.changeInvisibleDurationRequests.isEmpty());
+            await().until(() -> !nacks().isEmpty());
         }
 
-        assertThat(cluster.changeInvisibleDurationRequests)
-                .extracting(ConsumerFailureText::readFrom)
-                .containsOnly("");
+        assertThat(nacks()).extracting(ConsumerFailureText::readFrom).containsOnly("");
     }
 
     @Test
@@ -307,13 +339,13 @@ final class ConsumersTest extends FakeClusterFixture {
     /** Messages may have been in flight when the leader failed. The same attempt ID gets them again. */
     @Test
     void pushConsumerReusesTheReceiveAttemptIdUntilMessagesArrive() {
-        cluster.leaderless = true;
+        cluster.configure(SimulatedGroup::disableLongPolling);
         try (PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
                 .receivesPerGroup(1)
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build()) {
-            await().until(() -> cluster.receiveRequests.size() >= 3);
+            await().until(() -> cluster.requests(ReceiveMessageRequest.class).size() >= 3);
             assertThat(attemptIds()).hasSize(1);
 
             cluster.publish("t", "a");
@@ -406,13 +438,17 @@ final class ConsumersTest extends FakeClusterFixture {
     }
 
     private Stream<String> attemptIds() {
-        return cluster.receiveRequests.stream()
+        return cluster.requests(ReceiveMessageRequest.class).stream()
                 .map(ReceiveMessageRequest::getAttemptId)
                 .distinct();
     }
 
+    private List<ChangeInvisibleDurationRequest> nacks() {
+        return cluster.requests(ChangeInvisibleDurationRequest.class);
+    }
+
     private long ackCount() {
-        return cluster.ackRequests.stream()
+        return cluster.requests(AckMessageRequest.class).stream()
                 .mapToLong(request -> request.getEntriesCount())
                 .sum();
     }

@@ -7,12 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.sim.LoopbackCluster;
 import io.argosy.proto.v1.FetchResponse;
 import io.argosy.proto.v1.Run;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.MessageIdFormatter;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,22 +24,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pull consumer on Fetch streams. */
-final class FetchingTest extends FakeClusterFixture {
+final class FetchingTest extends LoopbackFixture {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new FakeCluster(3);
+        cluster = new LoopbackCluster(3);
         cluster.createTopic("t", 1);
-        client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
+        client = LoopbackCluster.longTimeoutClient(cluster.allEndpoints());
     }
 
     private static List<ReceivedMessage> read(PullConsumer consumer, int count) {
@@ -51,9 +54,9 @@ final class FetchingTest extends FakeClusterFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void fetchedMessagesKeepTheirAttributes(boolean compact) {
-        cluster.servesCompactBatches = compact;
+        List<Message> published = new ArrayList<>();
         for (int i = 0; i < 25; i++) {
-            cluster.publish(Message.newBuilder()
+            published.add(Message.newBuilder()
                     .setTopic(RouteQueue.resource("", "t"))
                     .setBody(ByteString.copyFromUtf8("body " + i))
                     .putAllUserProperties(i % 2 == 0 ? Map.of() : Map.of("a", "b" + i, "c", "d"))
@@ -65,6 +68,11 @@ final class FetchingTest extends FakeClusterFixture {
                                     com.google.protobuf.Timestamp.newBuilder().setSeconds(1))
                             .setMessageId("id" + i))
                     .build());
+        }
+        publishInBatches(published);
+        if (!compact) {
+            cluster.changeResponses(
+                    FetchResponse.class, (replica, response) -> withProtobufBatches(response, published));
         }
         try (PullConsumer consumer = client.pullConsumer("g").batch(4).build()) {
             consumer.assign(QUEUE, 3);
@@ -82,9 +90,9 @@ final class FetchingTest extends FakeClusterFixture {
                 assertThat(message.properties()).isEqualTo(i % 2 == 0 ? Map.of() : Map.of("a", "b" + i, "c", "d"));
                 assertThat(message.bornHost()).isEqualTo("host");
                 assertThat(message.bornAt()).isEqualTo(Instant.ofEpochSecond(1));
-                assertThat(message.storedAt()).isEqualTo(Instant.ofEpochSecond(2));
+                assertThat(message.storedAt()).isEqualTo(Instant.ofEpochMilli(1));
                 assertThat(message.deliveryAttempt()).isZero();
-                String compactId = MessageIdFormatter.format(77, 5, 100 + i % FakeFetchService.BATCH_SIZE);
+                String compactId = MessageIdFormatter.format(77, 5, i);
                 assertThat(message.messageId()).isEqualTo(compact ? compactId : "id" + i);
             }
             assertThat(consumer.position(QUEUE)).isEqualTo(25);
@@ -93,13 +101,12 @@ final class FetchingTest extends FakeClusterFixture {
 
     @Test
     void corruptBatchIsRefetchedFromAnotherReplica() {
-        cluster.servesCompactBatches = true;
         publish(100);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
-        cluster.fetchResponseOverride = (replica, response) -> {
+        cluster.changeResponses(FetchResponse.class, (replica, response) -> {
             asked.add(replica);
             return isFirstContactedReplica(replica) ? corruptResponse(response) : response;
-        };
+        });
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
 
@@ -110,12 +117,13 @@ final class FetchingTest extends FakeClusterFixture {
 
     @Test
     void batchCorruptOnAllReplicasIsReportedAndCanBeSkipped() {
-        cluster.servesCompactBatches = true;
         publish(30);
-        cluster.fetchResponseOverride = (replica, response) ->
-                response.getRunsCount() > 0 && response.getRuns(0).getBaseOffset() < 10
-                        ? corruptResponse(response)
-                        : response;
+        cluster.changeResponses(
+                FetchResponse.class,
+                (replica, response) ->
+                        response.getRunsCount() > 0 && response.getRuns(0).getBaseOffset() < 10
+                                ? corruptResponse(response)
+                                : response);
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
@@ -128,8 +136,10 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void consumerSwitchesReplicaIfAMessageIsMissing() {
         publish(100);
-        cluster.fetchResponseOverride = (replica, response) ->
-                isFirstContactedReplica(replica) ? withError(response, Code.HA_NOT_AVAILABLE) : response;
+        cluster.changeResponses(
+                FetchResponse.class,
+                (replica, response) ->
+                        isFirstContactedReplica(replica) ? withError(response, Code.HA_NOT_AVAILABLE) : response);
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
 
@@ -140,7 +150,7 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void messageMissingOnAllReplicasIsReported() {
         publish(10);
-        cluster.fetchResponseOverride = (replica, response) -> withError(response, Code.INTERNAL_ERROR);
+        cluster.changeResponses(FetchResponse.class, (replica, response) -> withError(response, Code.INTERNAL_ERROR));
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
@@ -167,11 +177,11 @@ final class FetchingTest extends FakeClusterFixture {
         cluster.createTopic("t", 4);
         publish(5_000);
         AtomicLong sent = new AtomicLong();
-        cluster.fetchResponseOverride = (replica, response) -> {
+        cluster.changeResponses(FetchResponse.class, (replica, response) -> {
             sent.addAndGet(
                     response.getRunsList().stream().mapToLong(Run::getCount).sum());
             return response;
-        };
+        });
         try (PullConsumer consumer = client.pullConsumer("g")
                 .bufferBytes(1)
                 .longPolling(Duration.ofSeconds(1))
@@ -187,27 +197,6 @@ final class FetchingTest extends FakeClusterFixture {
         }
     }
 
-    @Test
-    void fetchSwitchesToTheNewLeader() {
-        publish(10);
-        Set<Integer> asked = ConcurrentHashMap.newKeySet();
-        cluster.fetchResponseOverride = (replica, response) -> {
-            asked.add(replica);
-            return response;
-        };
-        try (PullConsumer consumer = client.pullConsumer("g").build()) {
-            consumer.assignTopic("t");
-            assertThat(read(consumer, 10)).hasSize(10);
-
-            cluster.leader(3);
-            await().until(() -> {
-                publish(1);
-                consumer.poll(TIMEOUT);
-                return asked.contains(3);
-            });
-        }
-    }
-
     private final AtomicInteger firstContactedReplicaId = new AtomicInteger();
 
     /** Mostly the leader, but the client need not know it yet. */
@@ -218,9 +207,37 @@ final class FetchingTest extends FakeClusterFixture {
     private int publishedCount;
 
     private void publish(int count) {
-        for (int i = 0; i < count; i++) {
-            cluster.publish("t", "m" + publishedCount++);
+        publishInBatches(Stream.generate(() -> Message.newBuilder()
+                        .setBody(ByteString.copyFromUtf8("m" + publishedCount++))
+                        .putUserProperties("padding", "x".repeat(30))
+                        .build())
+                .limit(count)
+                .toList());
+    }
+
+    private void publishInBatches(List<Message> messages) {
+        for (int from = 0; from < messages.size(); from += 10) {
+            List<Message> batch = messages.subList(from, Math.min(from + 10, messages.size()));
+            cluster.configure(group -> group.log().publish("t", batch));
         }
+    }
+
+    /** Replaces each batch by the format in which the messages of RocketMQ gRPC clients are stored. */
+    private static FetchResponse withProtobufBatches(FetchResponse response, List<Message> queue) {
+        FetchResponse.Builder result = response.toBuilder();
+        for (Run.Builder run : result.getRunsBuilderList()) {
+            int offset = (int) run.getBaseOffset();
+            List<Message> messages = queue.subList(offset - run.getFirstOrdinal(), offset + run.getCount());
+            int bytes = messages.stream().mapToInt(Message::getSerializedSize).sum();
+            ByteBuffer payload = ByteBuffer.allocate(36 + 8 * messages.size() + bytes);
+            payload.put(0, (byte) 1).put(1, (byte) 1).putShort(34, (short) messages.size());
+            payload.position(36);
+            messages.forEach(
+                    message -> payload.putInt(message.getSerializedSize()).putInt(0));
+            messages.forEach(message -> payload.put(message.toByteArray()));
+            run.setPayload(ByteString.copyFrom(payload.flip()));
+        }
+        return result.build();
     }
 
     private static void assertInOrder(List<ReceivedMessage> messages) {

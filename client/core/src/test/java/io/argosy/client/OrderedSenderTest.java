@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
 import io.argosy.client.internal.send.Partitioner;
+import io.argosy.client.sim.Faults;
+import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.RecallMessageResponse;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
-import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
@@ -20,13 +23,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /** Tests the sending of ordered and delayed messages. */
-final class OrderedSenderTest extends FakeClusterFixture {
+final class OrderedSenderTest extends LoopbackFixture {
 
     private static final int MESSAGE_GROUP_COUNT = 20;
 
@@ -75,14 +75,8 @@ final class OrderedSenderTest extends FakeClusterFixture {
     @Test
     @Tag(THREE_REPLICAS)
     void messageGroupOrderIsPreservedDespiteSendFailures() throws Exception {
-        Random random = new Random(1);
-        cluster.setSendHandler((replica, request) -> {
-            int rejected = random.nextInt(2 * MESSAGE_GROUP_COUNT);
-            if (rejected >= MESSAGE_GROUP_COUNT) {
-                return Optional.empty();
-            }
-            return rejectMatching(request, Code.TOO_MANY_REQUESTS, inMessageGroup(rejected));
-        });
+        double busyRate = 0.2;
+        cluster.configure(group -> group.network().faults(new Faults(0, 0, 0, 0, 0, busyRate, 0)));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 10_000; i++) {
@@ -113,9 +107,8 @@ final class OrderedSenderTest extends FakeClusterFixture {
 
     @Test
     void onlyThePermanentlyRejectedMessageFails() {
-        ByteString rejected = ByteString.copyFromUtf8("13");
-        cluster.setSendHandler((replica, request) ->
-                rejectMatching(request, Code.ILLEGAL_MESSAGE_GROUP, message -> rejected.equals(message.getBody())));
+        cluster.configure(
+                group -> group.answerSendsByBody(body -> body.equals("13") ? Code.ILLEGAL_MESSAGE_GROUP : Code.OK));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 30; i++) {
@@ -132,15 +125,15 @@ final class OrderedSenderTest extends FakeClusterFixture {
 
     @Test
     void allMessageTypesShareTheInFlightRequestLimit() {
-        AtomicInteger inFlight = new AtomicInteger();
+        AtomicInteger answered = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
-        cluster.setSendHandler((replica, request) -> {
-            most.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
-            // Long enough for others to arrive.
-            LockSupport.parkNanos(1_000_000);
-            inFlight.decrementAndGet();
-            return Optional.empty();
-        });
+        Runnable beforeResponse = () -> {
+            int received = cluster.requests(SendMessageRequest.class).size()
+                    + cluster.requests(InboundProduceRequest.class).size();
+            most.accumulateAndGet(received - answered.getAndIncrement(), Math::max);
+        };
+        runBeforeEach(SendMessageResponse.class, beforeResponse);
+        runBeforeEach(ProduceResponse.class, beforeResponse);
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(2, 4 << 20).build()) {
             for (int i = 0; i < 400; i++) {
@@ -183,6 +176,13 @@ final class OrderedSenderTest extends FakeClusterFixture {
             assertThat(system.getMessageType()).isEqualTo(MessageType.DELAY);
             assertThat(ProtoTimes.toJava(system.getDeliveryTimestamp())).isEqualTo(due);
             String handle = receipt.recallHandle().orElseThrow();
+            Set<String> pending = new HashSet<>(Set.of("handle-" + receipt.messageId()));
+            cluster.serve(
+                    MessagingServiceGrpc.getRecallMessageMethod(),
+                    request -> RecallMessageResponse.newBuilder()
+                            .setStatus(
+                                    Statuses.of(pending.remove(request.getRecallHandle()) ? Code.OK : Code.NOT_FOUND))
+                            .build());
             assertThat(producer.recall("t", handle)).isTrue();
             assertThat(producer.recall("t", handle)).isFalse();
         }
@@ -227,7 +227,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     @Test
     void closeWaitsForAcceptedSendsAndRejectsNewOnes() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
-        cluster.blockMatchingSends(first, request -> true);
+        cluster.holdSends(first, request -> true);
         Producer producer = client.producer().build();
         CompletableFuture<SendReceipt> inFlight = producer.sendAsync(fifoMessage(0, "a"));
         CompletableFuture<SendReceipt> waiting = producer.sendAsync(fifoMessage(0, "b"));
@@ -242,15 +242,11 @@ final class OrderedSenderTest extends FakeClusterFixture {
         assertThatThrownBy(() -> producer.send(fifoMessage(0, "c"))).isInstanceOf(ArgosyException.Closed.class);
     }
 
-    /** Rejects the matching messages of a request, and stores the others. */
-    private Optional<SendMessageResponse> rejectMatching(
-            SendMessageRequest request, Code code, Predicate<io.argosy.proto.v2.Message> matches) {
-        var response = SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
-        var rejection = SendResultEntry.newBuilder().setStatus(Statuses.of(code));
-        for (var message : request.getMessagesList()) {
-            response.addEntries(matches.test(message) ? rejection.build() : cluster.storeMessage(message));
-        }
-        return Optional.of(response.build());
+    private <R> void runBeforeEach(Class<R> responseType, Runnable action) {
+        cluster.changeResponses(responseType, (replica, response) -> {
+            action.run();
+            return response;
+        });
     }
 
     private static Predicate<io.argosy.proto.v2.Message> inMessageGroup(int group) {

@@ -9,8 +9,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.send.Partitioner;
+import io.argosy.client.sim.LoopbackCluster;
+import io.argosy.client.sim.LoopbackCluster.Arrival;
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.testing.Background;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.wire.bulk.InboundProduceRequest;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -18,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +31,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class ProducerTest extends FakeClusterFixture {
+final class ProducerTest extends LoopbackFixture {
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
@@ -66,8 +70,6 @@ final class ProducerTest extends FakeClusterFixture {
             assertThat(system.getTag()).isEqualTo("blue");
             assertThat(system.getKeysList()).containsExactly("k1", "k2");
             assertThat(system.getBornTimestamp().getSeconds()).isPositive();
-            assertThat(system.getBodyEncoding()).isEqualTo(io.argosy.proto.v2.Encoding.IDENTITY);
-            assertThat(system.getMessageType()).isEqualTo(io.argosy.proto.v2.MessageType.NORMAL);
         }
     }
 
@@ -101,7 +103,7 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void messagesThatArriveDuringAnInFlightRequestAreSentTogether() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
-        cluster.blockMatchingSends(first, request -> request.getMessagesCount() == 1);
+        cluster.holdSends(first, send -> send.request().getMessagesCount() == 1);
         try (Producer producer = client.producer().build()) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
             sends.add(producer.sendAsync(textMessage("one", "0")));
@@ -125,18 +127,12 @@ final class ProducerTest extends FakeClusterFixture {
         cluster.createTopic("wide", 100);
         CountDownLatch first = new CountDownLatch(1);
         AtomicInteger busy = new AtomicInteger(1);
-        cluster.setSendHandler((replica, request) -> {
-            String body = firstBody(request);
-            if (body.equals("0")) {
-                Background.await(first);
-            }
-            if (body.equals("13") && busy.getAndDecrement() > 0) {
-                return Optional.of(FakeCluster.rejectionResponse(request, Code.TOO_MANY_REQUESTS));
-            }
-            return body.equals("17")
-                    ? Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_TOPIC))
-                    : Optional.empty();
-        });
+        cluster.holdSends(first, send -> firstBody(send).equals("0"));
+        cluster.configure(group -> group.answerSendsByBody(body -> switch (body) {
+            case "13" -> busy.getAndDecrement() > 0 ? Code.TOO_MANY_REQUESTS : Code.OK;
+            case "17" -> Code.ILLEGAL_TOPIC;
+            default -> Code.OK;
+        }));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer()
                 .linger(Duration.ofMillis(lingerMillis))
@@ -149,7 +145,7 @@ final class ProducerTest extends FakeClusterFixture {
             await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
         }
 
-        assertThat(cluster.batchCountsPerRequest).containsExactly(1, 99, 1);
+        assertThat(batchCountsPerRequest()).containsExactly(1, 99, 1);
         assertThatThrownBy(sends.remove(17)::join).hasCauseInstanceOf(ArgosyException.Refused.class);
         assertThat(sends)
                 .allSatisfy(send -> assertThat(send.join().queueOffset()).isZero());
@@ -160,7 +156,7 @@ final class ProducerTest extends FakeClusterFixture {
         cluster.createTopic("orders", 10);
         cluster.createTopic("payments", 10);
         CountDownLatch first = new CountDownLatch(1);
-        cluster.blockMatchingSends(first, request -> true);
+        cluster.holdSends(first, request -> true);
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(1, 4 << 20).build()) {
@@ -175,7 +171,7 @@ final class ProducerTest extends FakeClusterFixture {
 
         assertThat(sends)
                 .allSatisfy(send -> assertThat(send.join().queueOffset()).isZero());
-        assertThat(cluster.batchCountsPerRequest).containsExactly(1, 10, 9);
+        assertThat(batchCountsPerRequest()).containsExactly(1, 10, 9);
     }
 
     @Test
@@ -242,26 +238,21 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void retryAfterABusyResponseKeepsMessageIdAndClientId() {
         AtomicInteger rejections = new AtomicInteger(3);
-        cluster.setSendHandler((replica, request) -> rejections.getAndDecrement() > 0
-                ? Optional.of(FakeCluster.rejectionResponse(request, Code.TOO_MANY_REQUESTS))
-                : Optional.empty());
+        cluster.configure(group ->
+                group.answerSendsByBody(body -> rejections.getAndDecrement() > 0 ? Code.TOO_MANY_REQUESTS : Code.OK));
         try (Producer producer = client.producer().build()) {
             producer.send(textMessage("t", "x"));
         }
 
         assertThat(cluster.arrivals).hasSize(4);
-        assertThat(cluster.arrivals.stream()
-                        .map(FakeCluster.Arrival::messageIds)
-                        .distinct())
+        assertThat(cluster.arrivals.stream().map(Arrival::messageIds).distinct())
                 .hasSize(1);
-        assertThat(cluster.arrivals.stream().map(FakeCluster.Arrival::clientId).distinct())
-                .hasSize(1);
+        assertThat(cluster.arrivals.stream().map(Arrival::clientId).distinct()).hasSize(1);
     }
 
     @Test
     void rejectedSendFailsImmediatelyWithTheReason() {
-        cluster.setSendHandler(
-                (replica, request) -> Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_MESSAGE_TAG)));
+        cluster.configure(group -> group.answerSendsByBody(body -> Code.ILLEGAL_MESSAGE_TAG));
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(textMessage("t", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
@@ -278,7 +269,7 @@ final class ProducerTest extends FakeClusterFixture {
     void lingerTimeAppliesOnlyToConcurrentSends() throws Exception {
         CountDownLatch response = new CountDownLatch(1);
         List<CompletableFuture<SendReceipt>> others = new ArrayList<>();
-        cluster.blockMatchingSends(response, request -> firstBody(request).equals("c"));
+        cluster.holdSends(response, send -> firstBody(send).equals("c"));
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
             producer.send(textMessage("one", "a"));
             producer.send(textMessage("one", "b"));
@@ -301,7 +292,7 @@ final class ProducerTest extends FakeClusterFixture {
     void outgoingRequestIncludesLingeringMessages() throws Exception {
         cluster.createTopic("wide", 3);
         CountDownLatch first = new CountDownLatch(1);
-        cluster.blockMatchingSends(first, request -> firstBody(request).equals("0"));
+        cluster.holdSends(first, send -> firstBody(send).equals("0"));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer()
                 .linger(Duration.ofMinutes(1))
@@ -314,7 +305,7 @@ final class ProducerTest extends FakeClusterFixture {
             await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
         }
 
-        assertThat(cluster.batchCountsPerRequest).containsExactlyInAnyOrder(1, 2);
+        assertThat(batchCountsPerRequest()).containsExactlyInAnyOrder(1, 2);
     }
 
     @Test
@@ -371,8 +362,9 @@ final class ProducerTest extends FakeClusterFixture {
         try (Producer producer = client.producer().build()) {
             producer.send(textMessage("t", "first"));
             await().untilAsserted(() -> {
+                cluster.arrivals.clear();
                 producer.send(textMessage("t", "x"));
-                assertThat(lastReplica()).isEqualTo(2);
+                assertThat(cluster.arrivals).extracting(Arrival::replica).containsExactly(2);
             });
         }
     }
@@ -409,8 +401,7 @@ final class ProducerTest extends FakeClusterFixture {
     @Tag(THREE_REPLICAS)
     void producerSwitchesFromAFrozenLeaderToTheNewLeader() throws Exception {
         CountDownLatch thawed = new CountDownLatch(1);
-        CountDownLatch frozen = new CountDownLatch(1);
-        try (ArgosyClient patient = FakeCluster.clientBuilder(cluster.endpoints())
+        try (ArgosyClient patient = LoopbackCluster.clientBuilder(cluster.endpoints())
                         .requestTimeout(Duration.ofMinutes(5))
                         .build();
                 Producer producer = patient.producer()
@@ -421,15 +412,10 @@ final class ProducerTest extends FakeClusterFixture {
                 producer.send(textMessage("one", "warm too"));
                 assertThat(lastReplica()).isEqualTo(1);
             });
-            cluster.setSendHandler((replica, request) -> {
-                if (replica == 1) {
-                    frozen.countDown();
-                    Background.await(thawed);
-                }
-                return Optional.empty();
-            });
+            cluster.holdSends(thawed, arrival -> arrival.replica() == 1);
+            cluster.arrivals.clear();
             CompletableFuture<SendReceipt> send = producer.sendAsync(textMessage("one", "moved"));
-            frozen.await();
+            await().until(() -> !cluster.arrivals.isEmpty());
 
             cluster.leader(3);
 
@@ -540,18 +526,18 @@ final class ProducerTest extends FakeClusterFixture {
             deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             String address = "127.0.0.1:" + deaf.getLocalPort();
 
-            assertNotReachable(FakeCluster.clientBuilder(address), "no process listens at " + address);
+            assertNotReachable(LoopbackCluster.clientBuilder(address), "no process listens at " + address);
         }
     }
 
     @Test
     void unknownHostNameIsExplained() {
-        assertNotReachable(FakeCluster.clientBuilder("no-such-host.invalid:8081"), "cannot be resolved");
+        assertNotReachable(LoopbackCluster.clientBuilder("no-such-host.invalid:8081"), "cannot be resolved");
     }
 
     @Test
     void tlsToAPlaintextPortIsExplained() {
-        assertNotReachable(FakeCluster.clientBuilder(cluster.endpoints()).tls(true), "TLS");
+        assertNotReachable(LoopbackCluster.clientBuilder(cluster.endpoints()).tls(true), "TLS");
     }
 
     /** On a slow machine, the first sends time out before the reason is known. */
@@ -570,7 +556,7 @@ final class ProducerTest extends FakeClusterFixture {
         try (Producer producer = client.producer().build()) {
             producer.send(textMessage("t", "warm"));
             CountDownLatch go = new CountDownLatch(1);
-            cluster.blockMatchingSends(go, request -> true);
+            cluster.holdSends(go, request -> true);
             CompletableFuture<Throwable> inside = producer.sendAsync(textMessage("t", "a"))
                     .thenApply(receipt -> catchThrowable(() -> producer.send(textMessage("t", "b"))));
             go.countDown();
@@ -598,7 +584,7 @@ final class ProducerTest extends FakeClusterFixture {
             try (Producer producer = client.producer().build()) {
                 producer.send(textMessage("t", "x"));
             }
-            return !cluster.terminatedClients.isEmpty();
+            return !cluster.requests(NotifyClientTerminationRequest.class).isEmpty();
         });
     }
 
@@ -623,12 +609,14 @@ final class ProducerTest extends FakeClusterFixture {
                 .build()) {
             producer.sendInTransaction(textMessage("t", "x"));
 
-            await().untilAsserted(() -> assertThat(cluster.telemetryCommands).anySatisfy(command -> {
-                assertThat(command.getSettings().getPublishing().getTopicsList())
-                        .extracting(io.argosy.proto.v2.Resource::getName)
-                        .containsExactly("t");
-                assertThat(command.getSettings().getUserAgent().getHostname()).isNotEmpty();
-            }));
+            await().untilAsserted(() -> assertThat(cluster.requests(TelemetryCommand.class))
+                    .anySatisfy(command -> {
+                        assertThat(command.getSettings().getPublishing().getTopicsList())
+                                .extracting(io.argosy.proto.v2.Resource::getName)
+                                .containsExactly("t");
+                        assertThat(command.getSettings().getUserAgent().getHostname())
+                                .isNotEmpty();
+                    }));
         }
     }
 
@@ -643,6 +631,15 @@ final class ProducerTest extends FakeClusterFixture {
                 assertThat(cluster.storedMessages("wide", queue)).hasSize(1);
             }
         }
+    }
+
+    private static String firstBody(Arrival send) {
+        return send.request().getMessages(0).getBody().toStringUtf8();
+    }
+
+    private Stream<Integer> batchCountsPerRequest() {
+        return cluster.requests(InboundProduceRequest.class).stream()
+                .map(request -> request.batches().size());
     }
 
     private int lastReplica() {

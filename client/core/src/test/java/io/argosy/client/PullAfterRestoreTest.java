@@ -15,13 +15,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pull consumer reaches a restored broker group before a leader lookup has returned the group's new UUID. */
-final class PullAfterRestoreTest extends FakeClusterFixture {
+final class PullAfterRestoreTest extends LoopbackFixture {
 
     private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);
 
     @BeforeEach
     void start() throws IOException {
         startClusterAndClient(1);
+        cluster.createTopic("t", 1);
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */

@@ -3,6 +3,9 @@ package io.argosy.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.client.sim.LoopbackCluster;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
 import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,8 +24,8 @@ final class PushConsumerLifecycleTest {
 
     private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
 
-    private final FakeCluster cluster = new FakeCluster(1);
-    private final ArgosyClient client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
+    private final LoopbackCluster cluster = new LoopbackCluster(1);
+    private final ArgosyClient client = LoopbackCluster.longTimeoutClient(cluster.allEndpoints());
     private final CountDownLatch listenerLatch = new CountDownLatch(1);
 
     PushConsumerLifecycleTest() throws IOException {
@@ -70,8 +73,8 @@ final class PushConsumerLifecycleTest {
         consumer.close();
 
         assertThat(consumer.cachedMessages()).isZero();
-        assertThat(cluster.ackRequests).isEmpty();
-        assertThat(cluster.changeInvisibleDurationRequests).isEmpty();
+        assertThat(cluster.requests(AckMessageRequest.class)).isEmpty();
+        assertThat(cluster.requests(ChangeInvisibleDurationRequest.class)).isEmpty();
     }
 
     @Test
@@ -85,7 +88,7 @@ final class PushConsumerLifecycleTest {
         listenerLatch.countDown();
         closing.join();
 
-        assertThat(cluster.changeInvisibleDurationRequests).hasSize(1);
+        assertThat(cluster.requests(ChangeInvisibleDurationRequest.class)).hasSize(1);
     }
 
     @ParameterizedTest
@@ -107,7 +110,7 @@ final class PushConsumerLifecycleTest {
         listenerLatch.countDown();
         closing.join();
 
-        assertThat(cluster.ackRequests).hasSize(1);
+        assertThat(cluster.requests(AckMessageRequest.class)).hasSize(1);
     }
 
     @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.argosy.client.sim.LoopbackCluster;
+import io.argosy.proto.v1.FetchResponse;
 import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import java.io.IOException;
@@ -27,11 +29,11 @@ final class WithoutZstdTest {
     private static final ClassLoader LOADER_WITHOUT_ZSTD = new WithoutZstd();
 
     @AutoClose
-    private FakeCluster cluster;
+    private LoopbackCluster cluster;
 
     @BeforeEach
     void start() throws IOException {
-        cluster = new FakeCluster(1);
+        cluster = new LoopbackCluster(1);
         cluster.createTopic("t", 1);
     }
 
@@ -49,11 +51,13 @@ final class WithoutZstdTest {
         ByteString compressed = ByteString.copyFrom(
                 batch.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100), BodyCompressionCodec.ZSTD)
                         .toByteBuffer());
-        cluster.fetchResponseOverride = (replica, response) -> response.getRunsCount() == 0
-                ? response
-                : response.toBuilder()
-                        .setRuns(0, response.getRuns(0).toBuilder().setPayload(compressed))
-                        .build();
+        cluster.changeResponses(
+                FetchResponse.class,
+                (replica, response) -> response.getRunsCount() == 0
+                        ? response
+                        : response.toBuilder()
+                                .setRuns(0, response.getRuns(0).toBuilder().setPayload(compressed))
+                                .build());
         cluster.publish("t", BODY);
 
         run(ConsumerProgram.class);
@@ -62,7 +66,7 @@ final class WithoutZstdTest {
     public static final class ProducerProgram implements Consumer<String> {
         @Override
         public void accept(String endpoints) {
-            try (ArgosyClient client = FakeCluster.longTimeoutClient(endpoints)) {
+            try (ArgosyClient client = LoopbackCluster.longTimeoutClient(endpoints)) {
                 send(client, Compression.NONE);
                 assertThatThrownBy(() -> send(client, Compression.ZSTD))
                         .isInstanceOf(ArgosyException.Refused.class)
@@ -82,7 +86,7 @@ final class WithoutZstdTest {
         @Override
         public void accept(String endpoints) {
             QueueRef queue = new QueueRef("t", "g1", 0);
-            try (ArgosyClient client = FakeCluster.longTimeoutClient(endpoints);
+            try (ArgosyClient client = LoopbackCluster.longTimeoutClient(endpoints);
                     PullConsumer consumer = client.pullConsumer("g").build()) {
                 consumer.assign(queue, 0);
 

@@ -1,6 +1,7 @@
 package io.argosy.client.sim;
 
 import io.argosy.client.sim.StoredLog.StoredMessage;
+import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,11 +29,26 @@ final class Deliveries {
     /** The number of deliveries of each message. A handle is valid only for the latest one. */
     private final Map<String, Integer> attemptsByMessageKey = new HashMap<>();
 
+    private final Map<String, List<Delivery>> deliveriesByAttemptId = new HashMap<>();
+    private boolean redeliversOnlyToRetries;
+
     long renewableLeaseNanos = INVISIBLE_NANOS;
 
     Deliveries(StoredLog log, VirtualTime time) {
         this.log = log;
         this.time = time;
+    }
+
+    /** Leases no longer expire. A receive that repeats an attempt ID gets the messages of that attempt again. */
+    void redeliverOnlyToRetries() {
+        redeliversOnlyToRetries = true;
+    }
+
+    /** Returns the modifiable list of the messages that a receive attempt has leased. */
+    List<Delivery> ofAttempt(String attemptId) {
+        return redeliversOnlyToRetries
+                ? deliveriesByAttemptId.computeIfAbsent(attemptId, id -> new ArrayList<>())
+                : new ArrayList<>();
     }
 
     List<Delivery> leaseMessages(String consumers, String topic, int queueId, int countMax, boolean renewable) {
@@ -47,7 +63,8 @@ final class Deliveries {
         for (int offset = first; offset < queue.size() && taken.size() < countMax; offset++) {
             String key = prefix + offset;
             if (!ackedKeys.contains(key) && hiddenUntilNanos.getOrDefault(key, 0L) <= time.nanoTime()) {
-                hiddenUntilNanos.put(key, time.nanoTime() + (renewable ? renewableLeaseNanos : INVISIBLE_NANOS));
+                long leaseNanos = renewable ? renewableLeaseNanos : INVISIBLE_NANOS;
+                hiddenUntilNanos.put(key, redeliversOnlyToRetries ? Long.MAX_VALUE : time.nanoTime() + leaseNanos);
                 taken.add(new Delivery(
                         queueId, queue.get(offset), key + "#" + attemptsByMessageKey.merge(key, 1, Integer::sum)));
             }
@@ -55,8 +72,12 @@ final class Deliveries {
         return taken;
     }
 
-    void acknowledge(String handle) {
+    Code acknowledge(String handle) {
+        if (!handle.contains("#")) {
+            return Code.INVALID_RECEIPT_HANDLE;
+        }
         ackedKeys.add(messageKeyOf(handle));
+        return Code.OK;
     }
 
     /** Returns false if the lease has ended. */

@@ -83,6 +83,13 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
         if (group.queuesMax > 0 && open.queueId() >= group.queuesMax) {
             return rejection(Code.TOPIC_NOT_FOUND);
         }
+        Code scripted = group.sendCodeByBody
+                .map(script ->
+                        script.apply(StoredLog.decode(open).get(0).getBody().toStringUtf8()))
+                .orElse(Code.OK);
+        if (scripted != Code.OK) {
+            return rejection(scripted);
+        }
         if (open.hasMessageGroups()) {
             Code code = group.sendLog.store(open);
             return rejection(unknown ? Code.PROXY_TIMEOUT : code);

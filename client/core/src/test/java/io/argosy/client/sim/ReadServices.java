@@ -3,6 +3,7 @@ package io.argosy.client.sim;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.sim.SimulatedGroup.OffsetKey;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
 import io.argosy.client.sim.StoredLog.StoredMessage;
@@ -14,28 +15,29 @@ import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v1.Run;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.AckMessageResultEntry;
+import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.GetOffsetResponse;
 import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.QueryOffsetPolicy;
+import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Status;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /** What one replica serves to consumers. */
 final class ReadServices {
-
-    private static final double POLL_MILLIS = 40;
-    /** Larger than in any test. */
-    private static final int QUEUES_MAX = 16;
 
     private final SimulatedGroup group;
     private final SimulatedHost host;
@@ -53,12 +55,45 @@ final class ReadServices {
             AckMessageResponse.Builder response =
                     AckMessageResponse.newBuilder().setStatus(Statuses.OK);
             request.getEntriesList().forEach(entry -> {
-                group.deliveries.acknowledge(entry.getReceiptHandle());
+                Code code = group.deliveries.acknowledge(entry.getReceiptHandle());
                 response.addEntries(AckMessageResultEntry.newBuilder()
                         .setMessageId(entry.getMessageId())
-                        .setStatus(Statuses.OK));
+                        .setStatus(Statuses.of(code)));
             });
             return response.build();
+        });
+        // Only the receipt handle changes. The lease ends at its original time.
+        host.registerUnaryMethod(
+                MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
+                request -> ChangeInvisibleDurationResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .setReceiptHandle(request.getReceiptHandle() + "-changed")
+                        .build());
+        registerOffsetHandlers();
+    }
+
+    private void registerOffsetHandlers() {
+        host.registerUnaryMethod(MessagingServiceGrpc.getQueryOffsetMethod(), request -> {
+            MessageQueue queue = request.getMessageQueue();
+            int end = group.log
+                    .queueMessages(queue.getTopic().getName(), queue.getId())
+                    .size();
+            return QueryOffsetResponse.newBuilder()
+                    .setStatus(Statuses.OK)
+                    .setOffset(request.getQueryOffsetPolicy() == QueryOffsetPolicy.BEGINNING ? 0 : end)
+                    .build();
+        });
+        host.registerUnaryMethod(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
+            group.committedOffsets.put(
+                    new OffsetKey(request.getGroup(), request.getMessageQueue()), request.getOffset());
+            return UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build();
+        });
+        host.registerUnaryMethod(MessagingServiceGrpc.getGetOffsetMethod(), request -> {
+            Long offset = group.committedOffsets.get(new OffsetKey(request.getGroup(), request.getMessageQueue()));
+            return GetOffsetResponse.newBuilder()
+                    .setStatus(Statuses.of(offset == null ? Code.OFFSET_NOT_FOUND : Code.OK))
+                    .setOffset(offset == null ? 0 : offset)
+                    .build();
         });
     }
 
@@ -92,7 +127,7 @@ final class ReadServices {
             if (ready.getAsBoolean() || millisLeft <= 0) {
                 next.run();
             } else {
-                host.runAfter(POLL_MILLIS, () -> runWhenReady(ready, millisLeft - POLL_MILLIS, next));
+                host.runAfter(group.pollMillis, () -> runWhenReady(ready, millisLeft - group.pollMillis, next));
             }
         }
 
@@ -113,7 +148,7 @@ final class ReadServices {
         public void onMessage(FetchRequest request) {
             List<StoredMessage> queue = group.log.queueMessages(request.getTopic(), request.getQueueId());
             runWhenReady(
-                    () -> queue.size() > request.getOffset(),
+                    () -> queue.size() != request.getOffset(),
                     request.getWaitMillis(),
                     () -> responses.send(response(request, queue)));
         }
@@ -121,7 +156,16 @@ final class ReadServices {
         private FetchResponse response(FetchRequest request, List<StoredMessage> queue) {
             FetchResponse.Builder response = FetchResponse.newBuilder().setCorrelation(request.getCorrelation());
             long next = request.getOffset();
-            while (next < queue.size() && response.getRunsCount() < 5) {
+            response.setMaxOffset(queue.size());
+            if (next > queue.size()) {
+                return response.setNextOffset(next)
+                        .setCode(Code.OFFSET_NOT_FOUND_VALUE)
+                        .build();
+            }
+            int bytes = 0;
+            while (next < queue.size()
+                    && response.getRunsCount() < group.runsPerFetchMax
+                    && (bytes == 0 || bytes < request.getBytesMax())) {
                 StoredMessage first = queue.get((int) next);
                 int count = first.batch().count() - first.indexInBatch();
                 response.addRuns(Run.newBuilder()
@@ -131,6 +175,7 @@ final class ReadServices {
                         .setTimestampMillis(1)
                         .setPayload(ByteString.copyFrom(first.batch().bytes())));
                 next += count;
+                bytes += first.batch().bytes().remaining();
             }
             return response.setNextOffset(next)
                     .setCode(response.getRunsCount() == 0 ? Code.MESSAGE_NOT_FOUND_VALUE : Code.OK_VALUE)
@@ -180,11 +225,11 @@ final class ReadServices {
         public void onMessage(ReceiveMessageRequest request) {
             String topic = request.getMessageQueue().getTopic().getName();
             String consumers = request.getGroup().getName();
-            List<Deliveries.Delivery> taken = new ArrayList<>();
+            List<Deliveries.Delivery> taken = group.deliveries.ofAttempt(request.getAttemptId());
             double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
             runWhenReady(
                     () -> {
-                        for (int queue = 0; queue < QUEUES_MAX && taken.isEmpty(); queue++) {
+                        for (int queue = 0; queue <= group.log.highestQueueId && taken.isEmpty(); queue++) {
                             taken.addAll(group.deliveries.leaseMessages(
                                     consumers,
                                     topic,
@@ -192,7 +237,7 @@ final class ReadServices {
                                     request.getBatchSize(),
                                     LeaseRenewalTerms.hasRenewalFlag(request)));
                         }
-                        return !taken.isEmpty() || group.topicsDeleted;
+                        return !taken.isEmpty() || group.topicsDeleted || !group.receivesWait;
                     },
                     wait,
                     () -> {
@@ -218,6 +263,11 @@ final class ReadServices {
                                                     .mergeFrom(group.deliveredProperties)
                                                     .setReceiptHandle(delivery.receiptHandle())))
                                     .build());
+                            if (group.truncatesNextReceiveResponse) {
+                                group.truncatesNextReceiveResponse = false;
+                                responses.close(Status.OK);
+                                return;
+                            }
                         }
                         responses.send(ReceiveMessageResponse.newBuilder()
                                 .setDeliveryTimestamp(Timestamp.getDefaultInstance())

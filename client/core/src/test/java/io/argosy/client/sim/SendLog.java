@@ -1,15 +1,10 @@
 package io.argosy.client.sim;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactBatchCursor;
 import io.argosy.wire.batch.MessageGroupPartitioner;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,7 +61,7 @@ public final class SendLog {
                     : Code.ILLEGAL_MESSAGE_ID;
         }
         lastSequenceByProducer.put(producer, batch.sequence());
-        List<Message> messages = messages(batch);
+        List<Message> messages = StoredLog.decode(batch);
         for (Message message : messages) {
             int hash = BytesHash.ofTag(message.getSystemProperties().getMessageGroup());
             if (MessageGroupPartitioner.queueOf(hash, fifoQueueCount) != batch.queueId()) {
@@ -78,25 +73,6 @@ public final class SendLog {
         storedMessages.addAll(messages);
         batchedMessageCount += messages.size();
         return Code.OK;
-    }
-
-    private static List<Message> messages(CompactBatch batch) {
-        List<Message> messages = new ArrayList<>();
-        ByteBuffer bodies = batch.decompressBodies().orElseThrow();
-        for (CompactBatchCursor at = batch.cursor(); at.next(); ) {
-            try {
-                messages.add(Message.newBuilder()
-                        .setSystemProperties(SystemProperties.parseFrom(
-                                        batch.bytes().slice(at.systemPropertiesPosition(), at.systemPropertiesLength()))
-                                .toBuilder()
-                                .setMessageId(batch.messageId(at.ordinal())))
-                        .setBody(ByteString.copyFrom(bodies.slice(at.bodyPosition(), at.bodyLength())))
-                        .build());
-            } catch (InvalidProtocolBufferException e) {
-                throw new AssertionError(e);
-            }
-        }
-        return messages;
     }
 
     /** Repetitions are known for a minute. */

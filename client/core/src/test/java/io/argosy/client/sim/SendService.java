@@ -5,9 +5,11 @@ import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
+import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.MessageGroupPartitioner;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Status;
@@ -96,11 +98,17 @@ final class SendService implements Incoming<SendMessageRequest> {
         for (Message message : request.getMessagesList()) {
             int queue = Math.floorMod(
                     message.getSystemProperties().getMessageGroup().hashCode(), QUEUES);
-            if (!busy[queue]) {
-                group.sendLog.store(message);
+            Code scripted = group.sendCodeByBody
+                    .map(script -> script.apply(message.getBody().toStringUtf8()))
+                    .orElse(Code.OK);
+            if (scripted != Code.OK) {
+                response.setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
             }
-            response.addEntries(SendResultEntry.newBuilder()
-                    .setStatus(Statuses.of(busy[queue] ? Code.TOO_MANY_REQUESTS : Code.OK)));
+            Code code = busy[queue] ? Code.TOO_MANY_REQUESTS : scripted;
+            response.addEntries(
+                    code == Code.OK
+                            ? store(message)
+                            : SendResultEntry.newBuilder().setStatus(Statuses.of(code)));
         }
         if (group.sendLog.fifoQueueCount() > 0) {
             UnknownFieldSet.Field told = UnknownFieldSet.Field.newBuilder()
@@ -111,6 +119,17 @@ final class SendService implements Incoming<SendMessageRequest> {
                     .build());
         }
         return response;
+    }
+
+    private SendResultEntry.Builder store(Message message) {
+        group.sendLog.store(message);
+        SystemProperties system = message.getSystemProperties();
+        String messageId = system.getMessageId();
+        return SendResultEntry.newBuilder()
+                .setStatus(Statuses.OK)
+                .setMessageId(messageId)
+                .setTransactionId(system.getMessageType() == MessageType.TRANSACTION ? "half-" + messageId : messageId)
+                .setRecallHandle(system.hasDeliveryTimestamp() ? "handle-" + messageId : "");
     }
 
     private void respond(SendMessageResponse.Builder response) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /** Broker groups that share their topics. Every replica answers for the whole cluster. */
 public final class SimulatedCluster {
@@ -32,10 +33,15 @@ public final class SimulatedCluster {
     }
 
     public SimulatedGroup createBrokerGroup(String name, int replicas) {
-        List<SimulatedHost> hosts = new ArrayList<>();
-        for (int id = 1; id <= replicas; id++) {
-            hosts.add(network.host(new HostPort(name + "-" + id, 8081)));
-        }
+        return createBrokerGroup(
+                name,
+                IntStream.rangeClosed(1, replicas)
+                        .mapToObj(id -> new HostPort(name + "-" + id, 8081))
+                        .toList());
+    }
+
+    SimulatedGroup createBrokerGroup(String name, List<HostPort> addresses) {
+        List<SimulatedHost> hosts = addresses.stream().map(network::host).toList();
         SimulatedGroup group = new SimulatedGroup(name, hosts, this);
         groups.add(group);
         return group;

@@ -10,8 +10,10 @@ import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.HeartbeatResponse;
+import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationResponse;
+import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
@@ -20,8 +22,11 @@ import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Replicas over one log. The leader is chosen outside of them; each hears of it when it can, so that a frozen one
@@ -37,7 +42,16 @@ public final class SimulatedGroup {
     final StoredLog log = new StoredLog();
     final SendLog sendLog;
     final Deliveries deliveries;
+    final Map<OffsetKey, Long> committedOffsets = new HashMap<>();
+    ByteString uuid;
     int queuesMax;
+    /** The interval at which a long poll looks for messages. */
+    double pollMillis = 40;
+
+    int runsPerFetchMax = 5;
+    Optional<Function<String, Code>> sendCodeByBody = Optional.empty();
+    boolean truncatesNextReceiveResponse;
+    boolean receivesWait = true;
 
     int largestRequestBytes;
     boolean topicsDeleted;
@@ -52,6 +66,12 @@ public final class SimulatedGroup {
     private long term;
     private int batchVersion;
 
+    record OffsetKey(String consumerGroup, String topic, int queueId) {
+        OffsetKey(Resource consumerGroup, MessageQueue queue) {
+            this(consumerGroup.getName(), queue.getTopic().getName(), queue.getId());
+        }
+    }
+
     /** What one replica thinks. */
     private static final class LeaderView {
         private int leaderId;
@@ -60,6 +80,7 @@ public final class SimulatedGroup {
 
     SimulatedGroup(String name, List<SimulatedHost> hosts, SimulatedCluster cluster) {
         this.name = name;
+        this.uuid = ByteString.copyFromUtf8(name);
         this.hosts = hosts;
         this.cluster = cluster;
         this.sendLog = new SendLog(cluster.network.time);
@@ -87,10 +108,24 @@ public final class SimulatedGroup {
         return log;
     }
 
-    /** The messages that came by SendMessage; consumers cannot read them. */
     /** The next sends get these codes, one each, and store nothing. */
     public void answerSendsWith(Code... codes) {
         scriptedSendCodes.addAll(List.of(codes));
+    }
+
+    /** Stores a message only if the function returns OK for its body. For a batch, the first message decides. */
+    public void answerSendsByBody(Function<String, Code> codeByBody) {
+        sendCodeByBody = Optional.of(codeByBody);
+    }
+
+    /** Ends the next receive response after its first message, as if the connection to the leader had failed. */
+    public void truncateNextReceiveResponse() {
+        truncatesNextReceiveResponse = true;
+    }
+
+    /** Answers receives at once even if there is no message, as a replica does that has lost its leader. */
+    public void disableLongPolling() {
+        receivesWait = false;
     }
 
     /** Whatever routes say, batches for other queues are refused. */
@@ -132,6 +167,7 @@ public final class SimulatedGroup {
         return topicsDeleted ? Optional.of(Code.TOPIC_NOT_FOUND) : Optional.ofNullable(scriptedSendCodes.poll());
     }
 
+    /** The messages that came by SendMessage; consumers cannot read them. */
     public SendLog sendLog() {
         return sendLog;
     }
@@ -183,7 +219,7 @@ public final class SimulatedGroup {
         return known == 0 ? Optional.empty() : Optional.of(hosts.get(known - 1));
     }
 
-    SimulatedNetwork network() {
+    public SimulatedNetwork network() {
         return cluster.network;
     }
 
@@ -227,7 +263,7 @@ public final class SimulatedGroup {
     private DescribeClusterResponse describeCluster(int id) {
         GroupView.Builder view = GroupView.newBuilder()
                 .setName(name)
-                .setGroupUuid(ByteString.copyFromUtf8(name))
+                .setGroupUuid(uuid)
                 .setTerm(leaderViews.get(id - 1).term)
                 .setBatchVersion(batchVersion)
                 .setLeaderId(leaderViews.get(id - 1).leaderId);

@@ -1,18 +1,18 @@
 package io.argosy.client;
 
-import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.client.sim.LoopbackCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.TestInfo;
 
-/** The base of tests that start a {@link FakeCluster} and a client for each test. */
+/** The base of tests that start a {@link LoopbackCluster} and a client for each test. */
 @SuppressWarnings("NullAway.Init") // Each subclass sets the fields before a test.
-abstract class FakeClusterFixture {
+abstract class LoopbackFixture {
 
     static final String THREE_REPLICAS = "three-replicas";
 
-    FakeCluster cluster;
+    LoopbackCluster cluster;
     ArgosyClient client;
 
     /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
@@ -21,12 +21,8 @@ abstract class FakeClusterFixture {
     }
 
     final void startClusterAndClient(int replicas) throws IOException {
-        cluster = new FakeCluster(replicas);
-        client = FakeCluster.longTimeoutClient(cluster.endpoints());
-    }
-
-    static String firstBody(SendMessageRequest request) {
-        return request.getMessages(0).getBody().toStringUtf8();
+        cluster = new LoopbackCluster(replicas);
+        client = LoopbackCluster.longTimeoutClient(cluster.endpoints());
     }
 
     static Message textMessage(String topic, String body) {
