@@ -1227,6 +1227,29 @@ class RaftPaperTest {
         }
 
         @Test
+        @Tag("R44")
+        void readIsAnsweredOnlyOnce() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.requestRead(7);
+            node.takeEffects();
+            long round = node.lastSentTo(TWO, Heartbeat.class).readRound();
+            node.ackHeartbeat(TWO, round);
+            node.takeEffects();
+            node.ackHeartbeat(THREE, round);
+            node.core.requestRead(8);
+            node.takeEffects();
+            node.core.requestRead(9);
+
+            node.receiveAndRun(TWO, new Heartbeat(2, 0, 0, 0));
+            node.elect(TWO);
+            node.core.resign();
+            node.runUntilIdle();
+
+            assertThat(node.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
+            assertThat(node.failedReads).containsExactly(8L, 9L);
+        }
+
+        @Test
         void readsFailWhenLeadershipEnds() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.requestRead(7);

@@ -6,6 +6,7 @@ import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.RaftCore;
 import io.argosy.raft.storage.FaultyDisk;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -105,6 +106,63 @@ final class Nemesis {
 
     void stop() {
         stopped = true;
+    }
+
+    /** Adds frequent changes of the membership and the leader, and bursts of proposals, to the faults of the run. */
+    void addChurn(long meanIntervalNanos) {
+        events.schedule(1 + random.nextLong(2 * meanIntervalNanos), () -> {
+            if (simulation.isInjectingFaults()) {
+                simulation.anyLeader().ifPresent(this::churn);
+            }
+            if (!stopped) {
+                addChurn(meanIntervalNanos);
+            }
+        });
+    }
+
+    private void churn(SimulatedNode leader) {
+        int roll = random.nextInt(100);
+        if (roll < 25) {
+            replaceMember(leader.membership().orElseThrow());
+        } else if (roll < 82) {
+            changePriority();
+        } else if (roll < 95) {
+            simulation.statistics().countFault(FaultClass.TRANSFER);
+            transferLeadership();
+        } else if (roll < 98) {
+            for (int left = random.nextInt(40); left >= 0; left--) {
+                leader.runInCurrentProcess(() -> simulation.clients().propose(leader));
+            }
+        } else if (roll < 99) {
+            leader.runInCurrentProcess(() -> leader.core().resign());
+        } else {
+            makeUnelectable(randomNode());
+        }
+    }
+
+    /** Takes the next step of a replacement. Unlike {@link #changeMembership}, this does not shrink the group. */
+    private void replaceMember(Membership membership) {
+        if (!membership.learners().isEmpty()) {
+            ReplicaId learner = randomMember(membership.learners()).id();
+            requestAdminChange(operations -> operations.promote(learner));
+        } else if (membership.voters().size() > simulation.parameters().voters) {
+            ReplicaId leaving = randomMember(membership.voters()).id();
+            if (simulation.hasIntactMajority(membership.withoutMember(leaving), Optional.empty())) {
+                requestAdminChange(operations -> operations.remove(leaving));
+            }
+        } else {
+            ReplicaId joining = randomNode().id();
+            requestAdminChange(operations -> operations.addLearner(joining, "replica:" + joining.value(), ""));
+        }
+    }
+
+    private void makeUnelectable(SimulatedNode victim) {
+        // A replica with a corrupt log must not become electable at the end.
+        if (victim.isUp() && !victim.mayBeCorrupt()) {
+            RaftCore core = victim.core();
+            core.electable(false);
+            events.schedule(random.nextLong(2_000 * MILLI), () -> core.electable(true));
+        }
     }
 
     private void scheduleNextFault() {

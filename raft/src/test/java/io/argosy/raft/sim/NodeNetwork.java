@@ -33,6 +33,8 @@ final class NodeNetwork {
     private final Link[][] links;
     private final @Nullable Transport[] transports;
     private long sessionCounter;
+    private double packetLossRate;
+    private boolean crashesResetConnections;
 
     /** One direction. */
     private static final class Link {
@@ -74,6 +76,23 @@ final class NodeNetwork {
         // A connection needs both ways; each side notices in its own time.
         scheduleStreamBreak(from, to);
         scheduleStreamBreak(to, from);
+    }
+
+    void isolate(SimulatedNode node) {
+        for (int other = 0; other < nodeCount; other++) {
+            cut(node.nodeIndex(), other);
+            cut(other, node.nodeIndex());
+        }
+    }
+
+    /** From now on this share of TCP packets is lost. Messages are then delayed, but not lost or reordered. */
+    void losePackets(double rate) {
+        packetLossRate = rate;
+    }
+
+    /** From now on the peers of a node notice each of its crashes within 5 ms. */
+    void resetConnectionsOnEveryCrash() {
+        crashesResetConnections = true;
     }
 
     private void scheduleStreamBreak(int from, int to) {
@@ -126,7 +145,7 @@ final class NodeNetwork {
             if (links[other][dead].open && transports[other] != null) {
                 int witness = other;
                 // A killed process resets its connections; a machine without power says nothing.
-                boolean silent = random.nextInt(4) == 0;
+                boolean silent = !crashesResetConnections && random.nextInt(4) == 0;
                 events.schedule(silent ? random.nextLong(2_000 * MILLI) : random.nextLong(5 * MILLI), () -> {
                     Transport transport = transports[witness];
                     boolean gone = transports[dead] == null || isOfEarlierIncarnation(links[witness][dead], node);
@@ -213,11 +232,11 @@ final class NodeNetwork {
 
     private void deliver(Link link, SimulatedNode from, SimulatedNode receiver, RaftMessage message) {
         int incarnation = link.incarnation;
-        long at = events.nowNanos() + randomDelayNanos();
+        long at = events.nowNanos() + randomDelayNanos() + retransmissionDelayNanos();
         if (link.stalledUntilNanos > at) {
             at = link.stalledUntilNanos + random.nextLong(MILLI);
         }
-        if (parameters.orderedDelivery) {
+        if (parameters.orderedDelivery || packetLossRate > 0) {
             at = Math.max(at, link.lastArrivalNanos);
             link.lastArrivalNanos = at;
         }
@@ -236,6 +255,21 @@ final class NodeNetwork {
 
     private long randomDelayNanos() {
         return parameters.delayMinNanos + (long) (-Math.log(1 - random.nextDouble()) * parameters.delayMeanNanos);
+    }
+
+    /**
+     * TCP retransmits a lost packet at once if a later packet reveals the gap. Otherwise it does so after 200 ms, after
+     * another 400 ms, and so on. Measured on Linux with 20% loss and 20 messages per second, there is a gap of more
+     * than 0.3 s every 2 s, of 0.6 s every 12 s, of 1.2 s every minute, and of 2.4 s every 4 minutes.
+     */
+    private long retransmissionDelayNanos() {
+        long delayNanos = 0;
+        if (packetLossRate > 0 && random.nextDouble() < packetLossRate * packetLossRate) {
+            do {
+                delayNanos = 2 * delayNanos + 200 * MILLI;
+            } while (random.nextDouble() < packetLossRate);
+        }
+        return delayNanos;
     }
 
     private record SentMessage(ReplicaId to, RaftMessage message) {

@@ -7,6 +7,7 @@ import io.argosy.raft.ReplicaId;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -102,6 +103,13 @@ public final class RaftSimulation {
     /** As {@link #of(Plan, Workload)}, with everything as the seed draws it. */
     public static RaftSimulation of(long seed, Workload workload) {
         return of(Plan.of(seed), workload);
+    }
+
+    /** Returns a simulation that has exactly these kinds of faults, and whose run has not begun. */
+    static RaftSimulation withFaults(Plan plan, EnumSet<FaultClass> faults) {
+        Plan restricted = plan.withoutFaults(EnumSet.complementOf(faults));
+        return new RaftSimulation(
+                plan.seed(), new Ledger(), Optional.empty(), random -> new SeedParameters(random, restricted, faults));
     }
 
     /** Returns a bootstrapped, healthy group with clients, for tests that inject their own faults. */
@@ -363,6 +371,10 @@ public final class RaftSimulation {
 
     StateHashChecker stateHashChecker() {
         return stateHashChecker;
+    }
+
+    Nemesis nemesis() {
+        return nemesis;
     }
 
     Clients clients() {

@@ -1,5 +1,6 @@
 package io.argosy.raft.sim;
 
+import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftMember;
@@ -110,10 +111,12 @@ final class Rules {
         private final Checks checks;
         private final Map<Long, ObservedEntry> observedEntries = new HashMap<>();
 
-        private record ObservedEntry(int crc, long prevTerm) {
+        private record ObservedEntry(EntryType type, int crc, long prevTerm) {
 
             boolean matches(ObservedEntry other) {
-                return crc == other.crc && (prevTerm == other.prevTerm || prevTerm == -1 || other.prevTerm == -1);
+                return type == other.type
+                        && crc == other.crc
+                        && (prevTerm == other.prevTerm || prevTerm == -1 || other.prevTerm == -1);
             }
         }
 
@@ -123,7 +126,7 @@ final class Rules {
 
         @Override
         void onAppended(SimulatedNode node, LogEntry entry, long prevTerm) {
-            ObservedEntry now = new ObservedEntry(entry.payloadCrc(), prevTerm);
+            ObservedEntry now = new ObservedEntry(entry.type(), entry.payloadCrc(), prevTerm);
             long slot = entry.term() << 32 | entry.index();
             ObservedEntry before = observedEntries.get(slot);
             if (before == null || before.prevTerm == -1) {
@@ -627,8 +630,12 @@ final class Rules {
         }
 
         private Membership internMembership(IndexedMembership indexed) {
-            return internedByIdentity.computeIfAbsent(
-                    indexed.membership(), instance -> internedMemberships.computeIfAbsent(instance, first -> first));
+            Membership interned = internedByIdentity.get(indexed.membership());
+            if (interned == null) {
+                interned = internedMemberships.computeIfAbsent(indexed.membership(), first -> first);
+                internedByIdentity.put(indexed.membership(), interned);
+            }
+            return interned;
         }
 
         private void requireMembershipNotOlder(

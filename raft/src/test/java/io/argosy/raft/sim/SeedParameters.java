@@ -61,9 +61,15 @@ final class SeedParameters {
 
     /** Draws every value even if the plan overrides it, so that the other values do not change. */
     SeedParameters(SplittableRandom random, Plan plan) {
+        this(random, plan, Set.of());
+    }
+
+    /** @param requiredFaults the kinds of faults that the run has whatever the seed draws */
+    SeedParameters(SplittableRandom random, Plan plan, Set<FaultClass> requiredFaults) {
         Set<FaultClass> without = plan.excludedFaults();
         voters = plan.voters().orElse(VOTER_COUNTS[random.nextInt(VOTER_COUNTS.length)]);
         faults = EnumSet.noneOf(FaultClass.class);
+        faults.addAll(requiredFaults);
         int share = 1 + random.nextInt(4);
         for (FaultClass fault : FaultClass.values()) {
             if (fault.compareTo(FaultClass.TRANSFER) < 0 && random.nextInt(5) < share && !without.contains(fault)) {
@@ -144,10 +150,6 @@ final class SeedParameters {
     }
 
     /** No faults, a fast network and fast disks, for tests that inject their own faults. */
-    SeedParameters(int voters) {
-        this(voters, 0);
-    }
-
     SeedParameters(int voters, int spareNodes) {
         this.voters = voters;
         this.spareNodes = spareNodes;

@@ -1,54 +1,40 @@
 package io.argosy.raft.sim;
 
+import static io.argosy.raft.sim.SeedParameters.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.raft.Membership;
 import io.argosy.wire.testing.LongRun;
 import java.util.Arrays;
-import java.util.stream.LongStream;
+import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Random schedules, others with each commit. {@code -Dsim.seeds=5000 -Dargosy.firstSeed=1000} runs more of them. */
+/** Failover times, lossy networks, and continuous changes of the membership, in the simulator. */
+@ExtendWith(ReplicaLogSilencer.class)
 class SimulationTest {
 
-    static LongStream seeds() {
-        long first = Long.getLong("argosy.firstSeed", 1);
-        return LongStream.range(first, first + Long.getLong("sim.seeds", LongRun.ENABLED ? 50 : 8));
-    }
+    private static final int[] VOTER_COUNTS = {3, 3, 5, 3, 1, 3, 5, 2};
 
-    @ParameterizedTest
-    @MethodSource("seeds")
-    void everyInvariantHoldsUnderChaosAndTheClusterRecovers(long seed) {
-        runChaos(seed);
-    }
-
-    @Test
-    void runsWithTheSameSeedAreIdentical() {
-        SimulatedCluster first = runChaos(42);
-        SimulatedCluster second = runChaos(42);
-
-        assertThat(second.traceHash()).isEqualTo(first.traceHash());
-        assertThat(second.eventsExecuted()).isEqualTo(first.eventsExecuted());
-        assertThat(runChaos(43).traceHash()).isNotEqualTo(first.traceHash());
-    }
-
-    /** The forget-leader fast path: survivors notice within 5 ms each, disks take up to 2 ms. */
+    /** The forget-leader fast path: survivors notice within 5 ms each, and an fsync takes 1 ms on average. */
     @Test
     void leaderThatWasKilledIsReplacedWithinTensOfMilliseconds() {
         long[] millis = new long[100];
-        for (int seed = 0; seed < millis.length; seed++) {
-            SimulatedCluster cluster = SimulatedCluster.of(seed % 2 == 0 ? 3 : 5, seed)
-                    .withLoad(10_000_000)
-                    .runUntil(c -> c.leader().isPresent(), 3_000)
-                    .runFor(500);
-            long killedAt = cluster.nowMillis();
+        for (int seed = 0; seed < 10; seed++) {
+            RaftSimulation simulation = RaftSimulation.withoutFaults(seed % 2 == 0 ? 3 : 5, seed);
+            simulation.network().resetConnectionsOnEveryCrash();
+            for (int kill = 0; kill < 10; kill++) {
+                simulation.runFor(500 * MILLI);
+                SimulatedNode old = awaitLeader(simulation);
+                long killedAtNanos = simulation.events().nowNanos();
 
-            cluster.kill(cluster.leader().orElseThrow(), true);
+                old.kill();
 
-            cluster.runUntil(c -> c.leader().isPresent(), 1_000);
-            millis[seed] = cluster.nowMillis() - killedAt;
+                awaitSuccessor(simulation, old, 1_000);
+                millis[10 * seed + kill] = (simulation.events().nowNanos() - killedAtNanos) / MILLI;
+                old.start();
+            }
         }
         Arrays.sort(millis);
         assertThat(millis[50]).as("median of %s", Arrays.toString(millis)).isLessThanOrEqualTo(30);
@@ -58,112 +44,144 @@ class SimulationTest {
     @Test
     void partitionedLeaderIsReplacedWithinTwoElectionTimeouts() {
         for (int seed = 0; seed < 50; seed++) {
-            SimulatedCluster cluster =
-                    SimulatedCluster.of(3, seed).runUntil(c -> c.leader().isPresent(), 3_000);
-            SimulatedReplica old = cluster.leader().orElseThrow();
-
-            cluster.isolate(old);
-
-            cluster.runUntil(c -> c.leader().filter(l -> l != old).isPresent(), 1_200);
-            cluster.runFor(650);
-            assertThat(old.isLeader()).as("check-quorum, seed %s", seed).isFalse();
+            assertIsolatedLeaderIsReplaced(idleGroup(seed), 1_200, 650);
         }
     }
 
-    /** R61. The first seconds are left out: how the network is must be learned first. */
+    /** The first seconds are left out, because the replicas must first measure the network. */
     @Test
     @Tag("R61")
-    void leaderSurvivesTwentyPercentPacketLoss() {
+    void leaderSurvivesTwentyPercentPacketLossButIsReplacedWhenItIsPartitioned() {
         long changes = 0;
         for (int seed = 0; seed < 10; seed++) {
-            SimulatedCluster cluster = SimulatedCluster.of(3, seed)
-                    .runUntil(c -> c.leader().isPresent(), 3_000)
-                    .withPacketLoss(0.2)
-                    .runFor(20_000)
-                    .runUntil(c -> c.leader().isPresent(), 20_000);
-            long term = cluster.leader().orElseThrow().core().term();
+            RaftSimulation simulation = idleGroup(seed);
+            simulation.network().losePackets(0.2);
+            simulation.runFor(20_000 * MILLI);
+            long term = awaitLeader(simulation).core().term();
 
-            cluster.runFor(60_000).runUntil(c -> c.leader().isPresent(), 20_000);
+            simulation.runFor(60_000 * MILLI);
 
-            changes += cluster.leader().orElseThrow().core().term() - term;
+            changes += awaitLeader(simulation).core().term() - term;
+            assertIsolatedLeaderIsReplaced(simulation, 10_000, 3_100);
         }
         assertThat(changes).as("new terms in ten minutes").isLessThanOrEqualTo(2);
-    }
-
-    /** R61: as soon as it must go. */
-    @Test
-    @Tag("R61")
-    void partitionedLeaderOnALossyNetworkIsReplacedWithinDocumentedBounds() {
-        for (int seed = 0; seed < 10; seed++) {
-            SimulatedCluster cluster = SimulatedCluster.of(3, seed)
-                    .withPacketLoss(0.2)
-                    .runFor(60_000)
-                    .runUntil(c -> c.leader().isPresent(), 20_000);
-            SimulatedReplica old = cluster.leader().orElseThrow();
-
-            cluster.isolate(old);
-
-            cluster.runUntil(c -> c.leader().filter(l -> l != old).isPresent(), 10_000);
-            cluster.runFor(3_100);
-            assertThat(old.isLeader()).as("check-quorum, seed %s", seed).isFalse();
-        }
     }
 
     /** R8, R12. */
     @Test
     @Tag("R12")
     void partitionedReplicaRejoinsWithoutDeposingTheLeader() {
-        SimulatedCluster cluster = SimulatedCluster.of(3, 5).withLoad(20_000_000);
-        cluster.runUntil(c -> c.leader().isPresent(), 3_000).runFor(1_000);
-        SimulatedReplica leader = cluster.leader().orElseThrow();
+        RaftSimulation simulation = RaftSimulation.withoutFaults(3, 5);
+        simulation.runFor(1_000 * MILLI);
+        SimulatedNode leader = awaitLeader(simulation);
         long term = leader.core().term();
-        SimulatedReplica isolated =
-                cluster.replicas().stream().filter(r -> r != leader).findFirst().orElseThrow();
 
-        cluster.isolate(isolated);
-        cluster.runFor(10_000).healNetwork();
-        long committed = cluster.committedIndex();
-        cluster.runUntil(c -> c.allAppliedUpTo(committed), 5_000);
+        simulation.network().isolate(simulation.nodes().get((leader.nodeIndex() + 1) % 3));
+        simulation.runFor(10_000 * MILLI);
+        simulation.network().healAll();
+        long committed = simulation.checks().committedIndex();
+        simulation.runUntil(
+                "all replicas catch up",
+                () -> simulation.nodes().stream().allMatch(node -> node.appliedIndex() >= committed),
+                5_000 * MILLI);
 
-        assertThat(cluster.leader()).contains(leader);
+        assertThat(simulation.anyLeader()).contains(leader);
         assertThat(leader.core().term()).isEqualTo(term);
     }
 
-    /** Chaos that changes nothing would prove nothing. */
+    /** {@code -Dsim.seeds=5000 -Dargosy.firstSeed=1000} runs more seeds. */
     @Test
-    void groupsAreReplacedMemberByMemberUnderChaos() {
-        int memberships = 0;
-        int removed = 0;
-        int newVoters = 0;
-        int transfers = 0;
-        for (long seed = 1; seed <= 40; seed++) {
-            SimulatedCluster cluster = runChaos(seed);
-            memberships += cluster.committedMembershipCount();
-            transfers += cluster.leadershipTransfersStarted();
-            removed += cluster.committedMembership().retiredIds().size();
-            newVoters += (int) cluster.committedMembership().voters().stream()
-                    .filter(voter -> cluster.membership().voter(voter.id()).isEmpty())
+    void invariantsHoldWhileGroupsAreReplacedMemberByMemberUnderFaults() {
+        long first = Long.getLong("argosy.firstSeed", 1);
+        long seeds = Long.getLong("sim.seeds", LongRun.ENABLED ? 90 : 8);
+        RunStatistics sum = new RunStatistics();
+        long removed = 0;
+        long newVoters = 0;
+        // The amount of change differs much between seeds, so more of them run if there was too little.
+        for (long seed = first;
+                sum.seeds < seeds
+                        || sum.membershipsCommitted <= 500
+                        || removed <= 20
+                        || newVoters <= 15
+                        || sum.faults.getOrDefault(FaultClass.TRANSFER, 0L) <= 300
+                        || sum.readsConfirmed <= 100;
+                seed++) {
+            assertThat(sum.seeds).as("too little change: %s", sum).isLessThan(seeds + 60);
+            RaftSimulation simulation = runWithChurn(seed);
+            sum.add(simulation.statistics());
+            Membership last = simulation
+                    .checks()
+                    .membershipAt(Long.MAX_VALUE)
+                    .orElseThrow()
+                    .membership();
+            removed += last.retiredIds().size();
+            newVoters += last.voters().stream()
+                    .filter(voter -> voter.id().value() > simulation.parameters().voters)
                     .count();
         }
-
-        assertThat(memberships).isGreaterThan(500);
-        assertThat(removed).isGreaterThan(20);
-        assertThat(newVoters).isGreaterThan(15);
-        assertThat(transfers).isGreaterThan(300);
     }
 
-    private static SimulatedCluster runChaos(long seed) {
-        int[] sizes = {3, 3, 5, 3, 1, 3, 5, 2};
-        int[] spares = {0, 2, 1, 4, 3};
-        SimulatedCluster cluster = SimulatedCluster.withSpareReplicas(
-                sizes[(int) (seed % sizes.length)], spares[(int) (seed % spares.length)], seed);
-        cluster.withChaos().runFor(10_000).healAll();
-        cluster.runFor(3_000);
-        long committed = cluster.committedIndex();
-        cluster.runUntil(c -> c.leader().isPresent() && c.committedIndex() > committed, 3_000);
-        cluster.runUntil(c -> c.allAppliedUpTo(committed), 20_000);
-        cluster.checkLogsMatch();
-        assertThat(cluster.readsConfirmed()).as("reads confirmed").isPositive();
-        return cluster;
+    @Test
+    void runsWithTheSameSeedAreIdentical() {
+        RaftSimulation first = runWithChurn(40);
+        RaftSimulation second = runWithChurn(40);
+
+        assertThat(second.trace().hash()).isEqualTo(first.trace().hash());
+        assertThat(second.events().executedCount()).isEqualTo(first.events().executedCount());
+        assertThat(runWithChurn(43).trace().hash()).isNotEqualTo(first.trace().hash());
+    }
+
+    private static RaftSimulation runWithChurn(long seed) {
+        Plan plan = Plan.of(seed)
+                .withVoters(VOTER_COUNTS[Math.floorMod(seed, VOTER_COUNTS.length)])
+                .withSeconds(10)
+                .withRate(30);
+        RaftSimulation simulation = RaftSimulation.withFaults(
+                plan,
+                EnumSet.of(
+                        FaultClass.LOSS,
+                        FaultClass.DUPLICATION,
+                        FaultClass.PARTITION,
+                        FaultClass.LINK_STALL,
+                        FaultClass.STREAM_BREAK,
+                        FaultClass.KILL,
+                        FaultClass.POWER_LOSS,
+                        FaultClass.RESTART_ALL,
+                        FaultClass.PAUSE,
+                        FaultClass.DISK_STALL,
+                        FaultClass.TRIM,
+                        FaultClass.MEMBERSHIP));
+        simulation.nemesis().addChurn(25 * MILLI);
+        return simulation.run();
+    }
+
+    private static RaftSimulation idleGroup(long seed) {
+        RaftSimulation simulation = RaftSimulation.withoutFaults(3, seed);
+        simulation.clients().stop();
+        return simulation;
+    }
+
+    private static void assertIsolatedLeaderIsReplaced(
+            RaftSimulation simulation, long electionMillisMax, long stepDownMillisMax) {
+        SimulatedNode old = awaitLeader(simulation);
+
+        simulation.network().isolate(old);
+
+        awaitSuccessor(simulation, old, electionMillisMax);
+        simulation.runFor(stepDownMillisMax * MILLI);
+        assertThat(old.isLeader()).as("check-quorum, %s", simulation.describe()).isFalse();
+    }
+
+    private static SimulatedNode awaitLeader(RaftSimulation simulation) {
+        simulation.runUntil("a replica leads", () -> simulation.anyLeader().isPresent(), 20_000 * MILLI);
+        return simulation.anyLeader().orElseThrow();
+    }
+
+    private static void awaitSuccessor(RaftSimulation simulation, SimulatedNode old, long millisMax) {
+        simulation.runUntil(
+                "another replica leads",
+                () -> simulation.anyLeader().filter(leader -> leader != old).isPresent(),
+                millisMax * MILLI,
+                0);
     }
 }
