@@ -1,5 +1,6 @@
 package io.argosy.raft;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -48,8 +49,7 @@ class ArchitectureTest {
                         "io.grpc..",
                         "org.slf4j..")
                 .orShould()
-                .dependOnClassesThat()
-                .areAssignableTo(Thread.class)
+                .dependOnClassesThat(describe("are threads", type -> Thread.class.isAssignableFrom(type.reflect())))
                 .check(CLASSES);
     }
 

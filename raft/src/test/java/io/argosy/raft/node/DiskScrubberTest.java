@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +36,7 @@ class DiskScrubberTest {
     /** Two copies of a segment's header, then the records. */
     private static final int BOTH_HEADER_COPIES_BYTES = 8192;
 
-    private final Random random = new Random(3);
+    private final SplittableRandom random = new SplittableRandom(3);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final TreeMap<String, String> stateFiles = new TreeMap<>();
     private DiskReplicaStore store = openStore();

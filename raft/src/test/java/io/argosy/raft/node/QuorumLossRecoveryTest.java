@@ -64,6 +64,7 @@ class QuorumLossRecoveryTest {
 
             RaftServer last = replicas.start(2);
 
+            replicas.skipToFirstElection();
             await().until(() -> last.status().isLeader());
             assertThat(Replicas.propose(last, "new").join()).isInstanceOf(ProposeResult.Committed.class);
             assertThat(replicas.stateMachine(2).commands()).containsExactly("kept", "new");
@@ -103,6 +104,7 @@ class QuorumLossRecoveryTest {
             replicas.start(ahead);
 
             RaftServer leader = replicas.node(ahead);
+            replicas.skipToFirstElection();
             await().until(() -> leader.status().isLeader());
             assertThat(Replicas.propose(leader, "c").join()).isInstanceOf(ProposeResult.Committed.class);
             replicas.awaitCommands(List.of("a", "b", "c")::equals);
@@ -118,7 +120,8 @@ class QuorumLossRecoveryTest {
 
     @Test
     void recoveryIsRejectedIfASafetyPreconditionFails() throws Exception {
-        try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
+        try (Replicas replicas =
+                Replicas.inMemory(directory, 3, new MemoryNetwork()).bootstrapped()) {
             replicas.commit("a");
             assertThatThrownBy(() -> open(replicas, 1)).isInstanceOf(Disk.StoreLockedException.class);
             replicas.stopAll();
@@ -146,7 +149,8 @@ class QuorumLossRecoveryTest {
 
     @Test
     void planningChangesNothing() throws Exception {
-        try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
+        try (Replicas replicas =
+                Replicas.inMemory(directory, 3, new MemoryNetwork()).bootstrapped()) {
             replicas.commit("a");
             replicas.awaitCommands(List.of("a")::equals);
             replicas.stopAll();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class RaftLogWriterTest {
 
     private static final Path DIRECTORY = Path.of("/group");
-    private static final RaftConfig CONFIG = config(RaftConfig.StorageConfig.DEFAULT);
+    private static final RaftConfig CONFIG = config(TestStores.fsyncConfig(16 << 20));
 
     private static RaftConfig config(RaftConfig.StorageConfig storage) {
         ReplicaId self = new ReplicaId(1);

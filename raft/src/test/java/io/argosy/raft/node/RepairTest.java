@@ -68,8 +68,8 @@ class RepairTest {
         return node.status().membership().orElseThrow().usesAsyncFlush();
     }
 
-    private static void awaitRepaired(RaftNode node, RaftNode like) {
-        await().until(() -> node.status().corruptRanges().isEmpty()
+    private void awaitRepaired(RaftNode node, RaftNode like) {
+        replicas.awaitCatchUp(() -> node.status().corruptRanges().isEmpty()
                 && node.status().catchup().isEmpty()
                 && logsMatch(node, like));
     }

@@ -6,6 +6,7 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.Disk;
@@ -37,8 +38,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /** The replicas of one group in this process, each with its own directory. */
@@ -61,6 +64,9 @@ final class Replicas implements AutoCloseable {
     private Supplier<StateMachine> stateMachineFactory = ListStateMachine::new;
     private final Map<ReplicaId, PeerTransport> transports = new TreeMap<>();
     private final AtomicLong clockOffsetNanos = new AtomicLong();
+    /** When a replica last started while no other was running. */
+    private long groupStartNanos;
+
     private RaftConfig.ElectionTiming timing;
     private RaftConfig.StorageConfig storage =
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30);
@@ -173,6 +179,9 @@ final class Replicas implements AutoCloseable {
                 Thread::new,
                 (exitCode, cause) -> exitCodes.put(replica, exitCode));
         RaftServer node = RaftServer.start(config, disk, store, machine, transport, environment);
+        if (runningServers.isEmpty()) {
+            groupStartNanos = nowNanos();
+        }
         runningServers.put(replica, node);
         transports.put(replica, transport);
         machines.put(replica, machine);
@@ -188,12 +197,10 @@ final class Replicas implements AutoCloseable {
 
     Replicas bootstrapped() throws IOException {
         startAll();
-        long startNanos = nowNanos();
         // The first gRPC call may exceed the bootstrap timeout.
         await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> node(1).bootstrap().join() != null);
-        advanceClockTo(startNanos + timing.electionMin().toNanos());
         leader();
         return this;
     }
@@ -217,6 +224,28 @@ final class Replicas implements AutoCloseable {
         }
     }
 
+    /** Skips the time after the start of the group in which no replica may campaign. */
+    void skipToFirstElection() {
+        advanceClockTo(groupStartNanos + timing.electionMin().toNanos());
+    }
+
+    /** Waits for the condition. Skips the election timeout for which a leader sends no entries after a snapshot offer. */
+    void awaitCatchUp(BooleanSupplier condition) {
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(() -> {
+            if (servers().stream().map(RaftServer::status).anyMatch(this::awaitsSnapshotThatIsInstalled)) {
+                advanceClockTo(nowNanos() + timing.electionMin().toNanos() / 4);
+            }
+            return condition.getAsBoolean();
+        });
+    }
+
+    private boolean awaitsSnapshotThatIsInstalled(RaftStatus leader) {
+        return leader.durableIndex() == leader.lastIndex()
+                && leader.peers().stream()
+                        .filter(peer -> peer.state().equals("SNAPSHOT") && runningServers.containsKey(peer.id()))
+                        .anyMatch(peer -> node(peer.id().value()).status().lastIndex() >= leader.firstIndex());
+    }
+
     RaftServer node(int number) {
         return Objects.requireNonNull(runningServers.get(id(number)));
     }
@@ -238,8 +267,11 @@ final class Replicas implements AutoCloseable {
 
     /** The only running replica that leads and that a majority follows. */
     int leader() {
-        return await().atMost(TIMEOUT)
-                .until(this::currentLeader, Optional::isPresent)
+        return currentLeader()
+                .or(() -> {
+                    skipToFirstElection();
+                    return await().atMost(TIMEOUT).until(this::currentLeader, Optional::isPresent);
+                })
                 .orElseThrow();
     }
 
@@ -291,7 +323,7 @@ final class Replicas implements AutoCloseable {
     }
 
     /**
-     * Commits commands of at least 2,000 bytes. A log rolls only between two writes, so all replicas must apply each
+     * Commits commands of at least 2,000 bytes. A log rolls only between two writes, so all replicas must write each
      * small batch before the next one. This keeps the segments close to their configured size.
      */
     void commitPaddedCommands(String name, int count) {
@@ -309,16 +341,17 @@ final class Replicas implements AutoCloseable {
                             : commit(commands.get(i)).index())
                     .max()
                     .orElseThrow();
+            // An idle follower applies a batch only with the next heartbeat, so only the last batch waits for that.
+            ToLongFunction<RaftStatus> progress =
+                    from + 10 < count ? RaftStatus::durableIndex : RaftStatus::appliedIndex;
             await().atMost(TIMEOUT)
-                    .until(() -> runningServers.values().stream()
-                            .allMatch(n -> n.status().appliedIndex() >= all));
+                    .until(() -> servers().stream().allMatch(n -> progress.applyAsLong(n.status()) >= all));
         }
     }
 
     void awaitCommands(Function<List<String>, Boolean> expectation) {
-        await().atMost(TIMEOUT)
-                .until(() -> runningIds().stream()
-                        .allMatch(n -> expectation.apply(stateMachine(n).commands())));
+        awaitCatchUp(() -> runningIds().stream()
+                .allMatch(n -> expectation.apply(stateMachine(n).commands())));
     }
 
     List<RaftServer> servers() {
@@ -326,6 +359,10 @@ final class Replicas implements AutoCloseable {
     }
 
     void stopAll() {
+        if (network.isEmpty()) {
+            // Otherwise each leader in turn tries to hand over, and may wait for a peer that has just stopped.
+            servers().forEach(RaftServer::kill);
+        }
         runningIds().forEach(this::stop);
     }
 

@@ -28,9 +28,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command line of {@code scripts/simulate.sh}, and the words it prints. */
+@ExtendWith(ReplicaLogSilencer.class)
 final class CampaignTest {
 
     @TempDir
@@ -156,11 +158,9 @@ final class CampaignTest {
     }
 
     private int run(Supplier<Workload> workloads, String... options) throws IOException, InterruptedException {
-        String[] all = new String[options.length + 2];
-        System.arraycopy(options, 0, all, 0, options.length);
-        all[options.length] = "--dir";
-        all[options.length + 1] = directory.toString();
-        return Campaign.run(all, workloads);
+        List<String> all = new ArrayList<>(List.of(options));
+        all.addAll(List.of("--voters", "1", "--seconds", "1", "--dir", directory.toString()));
+        return Campaign.run(all.toArray(String[]::new), workloads);
     }
 
     private String readNextSeedFile(String campaign) {
@@ -169,7 +169,9 @@ final class CampaignTest {
 
     private String readCampaignFile(String campaign, String name) {
         try {
-            return Files.readString(directory.resolve(campaign).resolve(name)).strip();
+            return Files.readString(
+                            directory.resolve(campaign + "-voters-1-seconds-1").resolve(name))
+                    .strip();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
@@ -441,7 +442,7 @@ class CrashTest {
             FaultyDisk disk = new FaultyDisk(new Random(seed));
             Path file = DIRECTORY.resolve("naive");
             byte[] bytes = new byte[64 * 1024];
-            new Random(seed).nextBytes(bytes);
+            new SplittableRandom(seed).nextBytes(bytes);
             try (Disk.DiskFile open = disk.open(file, true)) {
                 open.write(new ByteBuffer[] {ByteBuffer.wrap(bytes)}, 1, 0);
             }

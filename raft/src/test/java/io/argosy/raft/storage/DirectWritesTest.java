@@ -15,7 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -116,7 +116,7 @@ class DirectWritesTest {
     /** The sizes make the staging buffer grow, overflow in the middle of an append, and shrink again. */
     private void appendAndReadBack(Disk disk) throws IOException {
         writeRateDetector.recordAndCheckRate(HighWriteRateDetector.THRESHOLD_BYTES);
-        Random random = new Random(1);
+        SplittableRandom random = new SplittableRandom(1);
         Path data = directory.resolve("store");
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(16 << 20);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -42,7 +43,7 @@ class FaultTest {
 
     private static LogEntry entry(long index, long term, int payloadBytes) {
         byte[] payload = new byte[payloadBytes];
-        new Random(index * 31 + term).nextBytes(payload);
+        new SplittableRandom(index * 31 + term).nextBytes(payload);
         return LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload));
     }
 

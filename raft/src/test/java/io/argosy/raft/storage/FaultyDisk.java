@@ -396,11 +396,14 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public synchronized List<String> list(Path directory) {
-        return inodesByPath.keySet().stream()
-                .filter(p -> directory.equals(p.getParent()))
-                .map(p -> String.valueOf(p.getFileName()))
-                .sorted()
-                .toList();
+        List<String> names = new ArrayList<>();
+        for (Path path : inodesByPath.keySet()) {
+            if (path.getNameCount() == directory.getNameCount() + 1 && path.startsWith(directory)) {
+                names.add(String.valueOf(path.getFileName()));
+            }
+        }
+        names.sort(null);
+        return names;
     }
 
     @Override
@@ -571,8 +574,10 @@ public final class FaultyDisk implements Disk {
                 long at = position;
                 for (int i = 0; i < count; i++) {
                     while (sources[i].hasRemaining()) {
-                        // In pieces, as a full disk takes some of it.
-                        int piece = Math.min(sources[i].remaining(), SECTOR_BYTES);
+                        // A disk that becomes full takes the sectors that fit.
+                        int piece = Math.min(
+                                sources[i].remaining(),
+                                hasSpaceUpTo(at + sources[i].remaining()) ? Integer.MAX_VALUE : SECTOR_BYTES);
                         requireSpaceUpTo(at + piece);
                         writeBuffered(sources[i], (int) at, piece);
                         at += piece;
@@ -582,8 +587,14 @@ public final class FaultyDisk implements Disk {
             }
         }
 
+        private boolean hasSpaceUpTo(long end) {
+            return quotaBytes == Long.MAX_VALUE
+                    || end <= inode.length
+                    || usedBytes() + end - inode.length <= quotaBytes;
+        }
+
         private void requireSpaceUpTo(long end) throws DiskFullException {
-            if (quotaBytes != Long.MAX_VALUE && end > inode.length && usedBytes() + end - inode.length > quotaBytes) {
+            if (!hasSpaceUpTo(end)) {
                 throw new DiskFullException("quota of " + quotaBytes + " bytes");
             }
         }

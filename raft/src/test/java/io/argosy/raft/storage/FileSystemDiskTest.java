@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
-import java.util.Random;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,13 +22,13 @@ class FileSystemDiskTest {
     private final byte[] content = new byte[3 << 20];
 
     private DiskFile writeFile(Path directory) throws IOException {
-        new Random(1).nextBytes(content);
+        new SplittableRandom(1).nextBytes(content);
         return new FileSystemDisk().open(Files.write(directory.resolve("file"), content), false);
     }
 
     /** Written past the page cache, so that none of it is there. */
     private Path uncachedFile(Path directory) throws IOException {
-        new Random(1).nextBytes(content);
+        new SplittableRandom(1).nextBytes(content);
         Path file = directory.resolve("file");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT)) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -66,7 +67,7 @@ class OpenSegmentLimiterTest {
 
     private static ByteBuffer payload(long index) {
         byte[] payload = new byte[4000];
-        new Random(index).nextBytes(payload);
+        new SplittableRandom(index).nextBytes(payload);
         return ByteBuffer.wrap(payload);
     }
 

@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.LongStream;
@@ -33,7 +33,7 @@ class ScatteredReadTest {
     private static final int SEGMENT_BYTES = 1 << 20;
     private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(SEGMENT_BYTES);
 
-    private final Random random = new Random(7);
+    private final SplittableRandom random = new SplittableRandom(7);
     private final List<byte[]> payloads = new ArrayList<>();
     private final FaultyDisk disk = new FaultyDisk(random);
     private final Set<Path> uncachedReadFiles = new HashSet<>();

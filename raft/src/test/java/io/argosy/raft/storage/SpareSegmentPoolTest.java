@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +39,7 @@ class SpareSegmentPoolTest {
         for (int i = 0; i < count; i++) {
             long index = store.log().lastIndex() + 1;
             byte[] payload = new byte[900];
-            new Random(index).nextBytes(payload);
+            new SplittableRandom(index).nextBytes(payload);
             appendAndSync(store, List.of(LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(payload))));
         }
     }
@@ -46,7 +47,7 @@ class SpareSegmentPoolTest {
     private static void assertLogIntact(DiskReplicaStore store) throws IOException {
         for (long index = store.log().firstIndex(); index <= store.log().lastIndex(); index++) {
             byte[] payload = new byte[900];
-            new Random(index).nextBytes(payload);
+            new SplittableRandom(index).nextBytes(payload);
             assertThat(store.log().read(index, 1).get(0).payload()).isEqualTo(ByteBuffer.wrap(payload));
         }
         assertThat(store.log().corruptRanges()).isEmpty();
