@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,16 @@ final class PublicApiTest {
                 .collect(toSet());
         currentSignatures = PublicApi.signatureLines(packages);
         baselineLines = new TreeSet<>(Files.readAllLines(BASELINE_FILE));
+    }
+
+    @BeforeAll
+    static void requirePackagedJars() {
+        assertThat(PublicApiTest.class.getResource("/io/argosy/test/ArgosyCluster.class"))
+                .withFailMessage("PublicApiTest needs the packaged jars, which a unit test run does not have. Run: "
+                        + "mvn -pl client/spring -am verify -Dtest=none -Dit.test=PublicApiTest "
+                        + "-Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false")
+                .isNotNull()
+                .hasProtocol("jar");
     }
 
     @Test
