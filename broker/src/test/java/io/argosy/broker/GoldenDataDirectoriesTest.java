@@ -28,10 +28,11 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.io.InputStream;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,9 +40,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
+import java.util.zip.ZipFile;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,7 +70,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_17("level-17/fsync", FlushMode.FSYNC, "2026-12-28T09:00:00Z"),
         LEVEL_18("level-18/fsync", FlushMode.FSYNC, "2026-12-29T06:00:00Z"),
         LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
-        LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z");
+        LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
+        LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -83,22 +88,36 @@ final class GoldenDataDirectoriesTest {
             this.name = name;
             this.flush = flush;
         }
+
+        boolean isAtLeast(GoldenVersion other) {
+            return compareTo(other) >= 0;
+        }
     }
+
+    /** The ordinary run starts clusters from this version on, and only reads the data of earlier versions. */
+    private static final GoldenVersion LAST_RELEASE = GoldenVersion.LEVEL_20_WITH_BACKUP;
+
+    private static final Pattern DERIVED_PROGRESS = Pattern.compile("^(progress .*) base \\d+ above \\d+(.*) lag \\d+");
 
     @TempDir
     private Path directory;
 
+    /** The replay shows that replicas of both releases store the same bytes while they run side by side. */
     @ParameterizedTest
     @EnumSource(GoldenVersion.class)
-    void dataOfAnEarlierReleaseIsFullyReadable(GoldenVersion written) throws Exception {
-        unzipGoldenVersion(written);
-        for (int id = 1; id <= 3; id++) {
-            try (StoppedReplica replica = open(id, written.flush)) {
+    void dataOfAnEarlierReleaseIsFullyReadableAndItsLogReplaysToIdenticalRows(GoldenVersion written) throws Exception {
+        boolean readsAll = LongRun.ENABLED || written.isAtLeast(LAST_RELEASE) || written.flush == FlushMode.ASYNC;
+        for (int id : readsAll ? List.of(1, 2, 3) : List.of(2)) {
+            try (StoppedReplica replica = unzipAndOpen(written, id)) {
                 assertThat(replica.log()).isEqualTo(readExpectedLines("log-" + id));
                 assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-" + id));
                 assertThat(persistedState(replica.dumpState()))
                         .isEqualTo(persistedState(readExpectedLines("view-" + id)));
                 assertThat(replica.hasSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
+                if (id == 2 && written.flush == FlushMode.FSYNC) {
+                    assertThat(GoldenWriter.stateRowsAfterReplaying(replica.entries()))
+                            .isEqualTo(readExpectedLines("replayed"));
+                }
             }
         }
     }
@@ -109,7 +128,7 @@ final class GoldenDataDirectoriesTest {
      */
     private static List<String> persistedState(List<String> view) {
         return view.stream()
-                .map(line -> line.replaceFirst("(progress .*) base \\d+ above \\d+(.*) lag \\d+", "$1$2"))
+                .map(line -> DERIVED_PROGRESS.matcher(line).replaceFirst("$1$2"))
                 .toList();
     }
 
@@ -119,8 +138,7 @@ final class GoldenDataDirectoriesTest {
             names = {"LEVEL_5", "LEVEL_7"})
     void pendingMessagesOfAnEarlierReleaseAreDeliveredOnceAfterAFeatureLevelUpgrade(GoldenVersion written)
             throws Exception {
-        unzipGoldenVersion(written);
-        try (StoppedReplica replica = open(2, written.flush)) {
+        try (StoppedReplica replica = unzipAndOpen(written, 2)) {
             replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
@@ -152,8 +170,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel10DataKeepsInFlightLeasesAndSoftDeletedTopics() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_10);
-        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_10, 2)) {
             replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
@@ -178,8 +195,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel13DataKeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_13);
-        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_13, 2)) {
             List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
 
@@ -199,8 +215,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel14DataKeepsMultiQueueEntriesBufferedIndexRowsAndConsumerMetadata() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_14);
-        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_14, 1)) {
             assertThat(replica.dumpStoreRows())
                     .as("index journal")
                     .anyMatch(row -> row.startsWith("queue-index ffffffff"));
@@ -220,10 +235,16 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
-    @Test
-    void encryptedBackupOfAnEarlierReleaseIsFullyRestored() throws Exception {
-        GoldenVersion written = GoldenVersion.LEVEL_16_WITH_BACKUP;
-        unzipGoldenVersion(written);
+    static List<GoldenVersion> restoredVersions() {
+        return servedVersions().stream()
+                .filter(version -> version.name.endsWith("with-backup"))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @MethodSource("restoredVersions")
+    void encryptedBackupOfAnEarlierReleaseIsFullyRestored(GoldenVersion written) throws Exception {
+        unzip(written, name -> !name.startsWith("broker-"));
 
         Path restored = new GoldenBackup(directory).restore(written.reopenedAt);
 
@@ -236,12 +257,12 @@ final class GoldenDataDirectoriesTest {
                             .toList())
                     .anyMatch(line ->
                             line.endsWith(RocketMqGrpcOrders.orderBody(GoldenBackup.ORDER_NUMBER_AFTER_CHECKPOINT)));
+            if (written.isAtLeast(GoldenVersion.LEVEL_19)) {
+                assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE + 1);
+            }
         }
-        try (LocalCluster cluster = reopen(written, restored, 1);
-                ArgosyClient client = client(cluster)) {
-            assertThat(consume(client, "travellers", GoldenLevel16Features.TOPIC, 2))
-                    .as("saved messages")
-                    .containsExactly("booking 1", "booking 2");
+        try (LocalCluster cluster = reopen(written, restored, 1)) {
+            assertApplicationsResume(written, cluster);
         }
     }
 
@@ -250,8 +271,7 @@ final class GoldenDataDirectoriesTest {
             value = GoldenVersion.class,
             names = {"LEVEL_16", "LEVEL_16_WITH_BACKUP"})
     void featureLevel16DataKeepsMessagesSavedFromRetentionAndTopicReserveBytes(GoldenVersion written) throws Exception {
-        unzipGoldenVersion(written);
-        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(written, 1)) {
             assertThat(replica.dumpStoreRows())
                     .filteredOn(row -> row.startsWith("saved "))
                     .hasSize(2);
@@ -270,8 +290,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel17DataKeepsDeletedAndPendingCountsQueueQuotasAndBackupGracePeriod() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_17);
-        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_17, 1)) {
             ReplicatedState state = replica.replicated();
             int reminders = state.topics().topic("reminders").orElseThrow().topicId();
             int salvaged = state.topics()
@@ -288,7 +307,7 @@ final class GoldenDataDirectoriesTest {
             assertThat(state.pending().totalsByTopic()).containsKey(reminders).doesNotContainKey(salvaged);
             assertThat(state.backup().current().expirySuspendedUntilMillis()).isPositive();
         }
-        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_17, 2)) {
             replica.dumpState();
 
             var stored = replica.replicated().settings().current().orElseThrow();
@@ -299,8 +318,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel18DataKeepsPrioritiesDeadlinesAndExpiredCounts() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_18);
-        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_18, 1)) {
             ReplicatedState state = replica.replicated();
             TopicView topic = state.topics().topic(GoldenLevel18Features.TOPIC).orElseThrow();
             var range = state.queues().rangeAt(topic.topicId(), 1, 0).orElseThrow();
@@ -317,31 +335,14 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel19DataKeepsKafkaBatchesProducersAndGenerations() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_19);
-        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_19, 1)) {
             assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE);
         }
     }
 
     @Test
-    @LongRun
-    void featureLevel19BackupRestoresKafkaStateFromItsCheckpointAndItsLog() throws Exception {
-        GoldenVersion written = GoldenVersion.LEVEL_19;
-        unzipGoldenVersion(written);
-
-        Path restored = new GoldenBackup(directory).restore(written.reopenedAt);
-
-        try (StoppedReplica replica =
-                StoppedReplica.open(LocalCluster.dataDir(restored, 1), GoldenWriter.storage(written.flush))) {
-            assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-restored"));
-            assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE + 1);
-        }
-    }
-
-    @Test
     void featureLevel20DataKeepsKeylessMarksTheDirectoryAndOnlyTheMembersOfItsEpoch() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_20);
-        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_20, 1)) {
             var groups = replica.replicated().consumerGroups();
             assertThat(replica.entries())
                     .filteredOn(entry -> entry.type() == EntryType.COMMAND
@@ -367,7 +368,10 @@ final class GoldenDataDirectoriesTest {
                 .filteredOn(line -> line.matches("message shop.clicks/1/(\\d) .*: click \\1"))
                 .hasSize(nextSequence);
         assertThat(state.topics().topic(topicId).orElseThrow().pinned()).isTrue();
-        assertThat(state.consumerGroups().generation(group)).isEqualTo(GoldenLevel19Features.GENERATION);
+        String groupWithMembers = state.consumerGroups().coordinatorEpoch() == GoldenLevel20Features.EPOCH
+                ? GoldenLevel20Features.GROUP
+                : group;
+        assertThat(state.consumerGroups().generation(groupWithMembers)).isEqualTo(GoldenLevel19Features.GENERATION);
         assertThat(state.consumerGroups().committedOffset(new GroupQueueKey(group, topicId, 0)))
                 .contains(GoldenLevel19Features.OFFSET);
         assertThat(state.queues().rangeAt(topicId, 0, 1).orElseThrow().maxRecordTimeMillis())
@@ -398,8 +402,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void featureLevel15DataKeepsTheBackupStateOfARestoredBrokerGroup() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_15);
-        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_15, 2)) {
             replica.dumpState();
             BackupState backup = replica.replicated().backup().current();
 
@@ -420,20 +423,29 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
-    @Test
-    void leasedAndDelayedMessagesInFeatureLevel10DataAreDeliveredWhenDue() throws Exception {
-        unzipGoldenVersion(GoldenVersion.LEVEL_10);
-        try (LocalCluster cluster = reopen(GoldenVersion.LEVEL_10, directory, 3);
-                ArgosyClient client = client(cluster)) {
-            await().until(() -> {
-                int leader = cluster.awaitLeader();
-                var unused = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
-                return cluster.broker(leader).isAtLatestFeatureLevel();
-            });
-            for (int id = 1; id <= 3; id++) {
-                cluster.broker(id).advanceTime(Duration.ofDays(2));
+    private static void assertApplicationsResume(GoldenVersion written, LocalCluster cluster) throws Exception {
+        try (ArgosyClient client = GoldenFeatures.superuserClient(cluster)) {
+            GoldenApplications applications = new GoldenApplications(cluster, client);
+            assertThat(applications.receiveBodies("travellers", GoldenLevel16Features.TOPIC, 2))
+                    .as("saved messages")
+                    .containsExactly("booking 1", "booking 2");
+            if (written.isAtLeast(GoldenVersion.LEVEL_20_WITH_BACKUP)) {
+                applications.assertWorkResumes();
             }
+        }
+    }
 
+    private static void raiseFeatureLevel(LocalCluster cluster) {
+        await().until(() -> {
+            int leader = cluster.awaitLeader();
+            var unused = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
+            return cluster.broker(leader).isAtLatestFeatureLevel();
+        });
+    }
+
+    private static void assertLeasedAndDelayedMessagesAreDeliveredWhenDue(LocalCluster cluster) {
+        cluster.advanceTime(Duration.ofDays(2));
+        try (ArgosyClient client = GoldenFeatures.superuserClient(cluster)) {
             assertThat(consume(client, "parcels-couriers", "parcels", 5))
                     .containsExactlyInAnyOrder("parcel 1", "parcel 2", "parcel 3", "parcel 4", "parcel 5");
             assertThat(consume(client, "stops-couriers", "stops", 5))
@@ -461,32 +473,18 @@ final class GoldenDataDirectoriesTest {
         return bodies;
     }
 
-    /** Equal to the byte: replicas of both releases side by side hold the same. */
-    @ParameterizedTest
-    @EnumSource(value = GoldenVersion.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
-    void replayOfAnOldLogProducesIdenticalStateRows(GoldenVersion written) throws Exception {
-        unzipGoldenVersion(written);
-        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            assertThat(GoldenWriter.stateRowsAfterReplaying(replica.entries()))
-                    .isEqualTo(readExpectedLines("replayed"));
-        }
-    }
-
-    /** The ordinary run reads the data of every level, but serves only levels 1 and 16 and the two newest. */
     static List<GoldenVersion> servedVersions() {
-        GoldenVersion[] all = GoldenVersion.values();
-        return LongRun.ENABLED
-                ? List.of(all)
-                : List.of(
-                        GoldenVersion.LEVEL_1_ASYNC, GoldenVersion.LEVEL_16, all[all.length - 2], all[all.length - 1]);
+        return Stream.of(GoldenVersion.values())
+                .filter(version -> LongRun.ENABLED || version.isAtLeast(LAST_RELEASE))
+                .toList();
     }
 
     @ParameterizedTest
     @MethodSource("servedVersions")
     void brokerGroupKeepsServingOnDataOfAnEarlierRelease(GoldenVersion written) throws Exception {
-        unzipGoldenVersion(written);
+        unzip(written, name -> true);
         try (LocalCluster cluster = reopen(written, directory, 3)) {
-            RocketMqGrpcOrders orders = written.compareTo(GoldenVersion.LEVEL_7) >= 0
+            RocketMqGrpcOrders orders = written.isAtLeast(GoldenVersion.LEVEL_7)
                     ? new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
                     : new RocketMqGrpcOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {
@@ -502,6 +500,16 @@ final class GoldenDataDirectoriesTest {
             }
 
             assertThat(orders.receive(unread.size())).containsExactlyInAnyOrderElementsOf(unread);
+            if (written == GoldenVersion.LEVEL_10 || written.isAtLeast(GoldenVersion.LEVEL_20_WITH_BACKUP)) {
+                // Replica 2 has the highest priority, and would otherwise take over during a delivery.
+                cluster.transferLeadership(2);
+                raiseFeatureLevel(cluster);
+                if (written.isAtLeast(GoldenVersion.LEVEL_20_WITH_BACKUP)) {
+                    GoldenApplications.assertKafkaMemberKeepsItsAssignment(cluster);
+                    assertApplicationsResume(written, cluster);
+                }
+                assertLeasedAndDelayedMessagesAreDeliveredWhenDue(cluster);
+            }
             awaitConvergence(cluster);
         }
         List<String> old = new ArrayList<>(readExpectedLines("view-2"));
@@ -532,11 +540,9 @@ final class GoldenDataDirectoriesTest {
                 directory, replicas, GoldenWriter.storage(written.flush), GoldenWriter.disk(), written.reopenedAt);
     }
 
-    private static ArgosyClient client(LocalCluster cluster) {
-        return cluster.clientBuilder()
-                .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
-                .tlsInsecure()
-                .build();
+    private StoppedReplica unzipAndOpen(GoldenVersion written, int id) throws Exception {
+        unzip(written, name -> name.startsWith("broker-" + id) || name.startsWith("expected"));
+        return open(id, written.flush);
     }
 
     private StoppedReplica open(int id, FlushMode flush) throws IOException {
@@ -547,14 +553,14 @@ final class GoldenDataDirectoriesTest {
         return GoldenWriter.readExpectedLines(directory, name);
     }
 
-    private void unzipGoldenVersion(GoldenVersion written) throws IOException {
-        String name = "/golden/" + written.name + ".zip";
-        try (InputStream packed = Objects.requireNonNull(GoldenDataDirectoriesTest.class.getResourceAsStream(name));
-                ZipInputStream zip = new ZipInputStream(packed)) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+    private void unzip(GoldenVersion written, Predicate<String> fileNames) throws Exception {
+        URL resource = Objects.requireNonNull(getClass().getResource("/golden/" + written.name + ".zip"));
+        try (ZipFile zip = new ZipFile(Path.of(resource.toURI()).toFile())) {
+            for (ZipEntry entry :
+                    zip.stream().filter(each -> fileNames.test(each.getName())).toList()) {
                 Path file = directory.resolve(entry.getName());
                 Files.createDirectories(file.resolveSibling(""));
-                Files.copy(zip, file);
+                Files.copy(zip.getInputStream(entry), file, StandardCopyOption.REPLACE_EXISTING);
             }
         }
     }

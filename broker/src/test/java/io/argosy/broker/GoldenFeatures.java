@@ -198,6 +198,11 @@ final class GoldenFeatures {
         assertStatus(admin().replaceSettings(request.build()).getStatus(), AdminCode.ADMIN_CODE_OK);
     }
 
+    /** Returns a client that logs in as {@link #USER}. */
+    static ArgosyClient superuserClient(LocalCluster cluster) {
+        return cluster.clientBuilder().accessKey(USER, SECRET).tlsInsecure().build();
+    }
+
     private static Message message(String topic, String body) {
         return Message.of(topic, body.getBytes(UTF_8));
     }

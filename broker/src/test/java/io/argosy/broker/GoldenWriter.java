@@ -108,6 +108,11 @@ final class GoldenWriter {
         String contents = args.length > 2 ? args[2] : "none";
         boolean withBackup = contents.equals("backup");
         Awaitility.setDefaultTimeout(TIMEOUT);
+        // The threads of a cluster would keep a failed run alive.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        });
         if (Files.isDirectory(target)) {
             write(target, flush, withBackup || contents.equals("features"), withBackup);
             return;
@@ -166,6 +171,9 @@ final class GoldenWriter {
             if (features) {
                 level10.leaveLeasesInFlight();
                 newer.enableAccessControl();
+                try (ArgosyClient client = GoldenFeatures.superuserClient(cluster)) {
+                    new GoldenApplications(cluster, client).writeSampleData();
+                }
             }
         } else {
             writer.consume();

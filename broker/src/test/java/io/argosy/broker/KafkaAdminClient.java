@@ -52,7 +52,11 @@ record KafkaAdminClient(Admin admin) implements AutoCloseable {
     }
 
     static KafkaAdminClient logIn(Broker broker, String user, String secret) {
-        return new KafkaAdminClient(Admin.create(Map.of(
+        return new KafkaAdminClient(Admin.create(loginSettings(broker, user, secret)));
+    }
+
+    static Map<String, Object> loginSettings(Broker broker, String user, String secret) {
+        return Map.of(
                 "bootstrap.servers",
                 broker.clientAddress().toString(),
                 "security.protocol",
@@ -61,7 +65,7 @@ record KafkaAdminClient(Admin admin) implements AutoCloseable {
                 "PLAIN",
                 "sasl.jaas.config",
                 "org.apache.kafka.common.security.plain.PlainLoginModule required username='%s' password='%s';"
-                        .formatted(user, secret))));
+                        .formatted(user, secret));
     }
 
     static void assertRejected(KafkaFuture<?> result, Errors error, String reason) {

@@ -31,7 +31,6 @@ import io.argosy.raft.storage.RaftLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -235,7 +234,10 @@ final class StoppedReplica implements AutoCloseable {
         try {
             Message message = Message.parseFrom(stored.bytes());
             SystemProperties system = message.getSystemProperties();
-            String body = message.getBody().toString(StandardCharsets.UTF_8);
+            // Only 40 characters are shown, and some bodies have megabytes.
+            String body = message.getBody()
+                    .substring(0, Math.min(256, message.getBody().size()))
+                    .toStringUtf8();
             return system.getMessageId() + " tag " + system.getTag() + " keys " + system.getKeysList() + " "
                     + new TreeMap<>(message.getUserPropertiesMap()) + " "
                     + message.getBody().size() + " bytes "
