@@ -16,7 +16,10 @@ enum Release {
     LEVEL_10("release-10"),
 
     /** With continuous backup, and topic reserves. */
-    LEVEL_16("release-16");
+    LEVEL_16("release-16"),
+
+    /** With Kafka clients, priorities and expiry. It includes its name server and its Java client. */
+    LEVEL_20("release-20");
 
     private final String directory;
 
@@ -26,10 +29,20 @@ enum Release {
 
     /** Returns a jar with their classes, for {@code CHAOS_RELEASE}. */
     Path unpack() throws IOException {
+        return unpackJar("broker");
+    }
+
+    /** Returns the client's jar, which needs the protocol classes of {@link #unpack}. */
+    Path unpackClient() throws IOException {
+        return unpackJar("client");
+    }
+
+    private Path unpackJar(String name) throws IOException {
+        String resource = "/" + directory + "/" + name + ".jar.gz";
         Path work = Files.createDirectories(TestCluster.workPath());
         Path jar = Files.createTempFile(work, directory, ".jar");
-        try (InputStream packed = Objects.requireNonNull(
-                Release.class.getResourceAsStream("/" + directory + "/broker.jar.gz"), directory + " is missing")) {
+        try (InputStream packed =
+                Objects.requireNonNull(Release.class.getResourceAsStream(resource), resource + " is missing")) {
             Files.write(jar, new GZIPInputStream(packed).readAllBytes());
         }
         return jar;

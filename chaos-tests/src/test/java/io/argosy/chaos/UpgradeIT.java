@@ -34,7 +34,6 @@ import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.PushConsumer;
 import org.apache.rocketmq.client.apis.producer.Producer;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -42,35 +41,25 @@ import org.junit.jupiter.api.Test;
 class UpgradeIT {
 
     /** The long run has the machine to itself, and shows that no call exceeds the clients' default timeout. */
-    private static final Duration TIMEOUT =
-            LongRun.ENABLED ? TestCluster.DEFAULT_REQUEST_TIMEOUT : TestCluster.REQUEST_TIMEOUT;
+    private static final Duration TIMEOUT = TestCluster.DEFAULT_REQUEST_TIMEOUT;
+
+    /** Servers need seconds to notice a changed secret file, and each poll costs TLS handshakes. */
+    private static final Duration SECRET_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private static final String TOPIC = "orders";
     private static final String FORBIDDEN_TOPIC = "payroll";
     private static final String USER = "shop";
-
-    /** Starts brokers of the earlier release. */
-    @SuppressWarnings("NullAway.Init") // Each test begins with it.
-    private TestCluster oldCluster;
-
-    /** Starts brokers of the current release. */
-    @SuppressWarnings("NullAway.Init") // The same.
-    private TestCluster cluster;
+    private static final String SUPERUSER = "admin";
 
     @BeforeAll
     static void requireLinux() {
         TestCluster.assumeSupported();
     }
 
-    @AfterEach
-    void stop() {
-        oldCluster.close();
-    }
-
-    private void start(Release release, String name) throws IOException {
-        oldCluster =
-                TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()));
-        cluster = oldCluster.withEnvironment(Map.of());
+    /** Starts brokers of an earlier release. A restarted broker runs the current release. */
+    private static TestCluster startProcesses(Release release, String name) throws IOException {
+        return TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()))
+                .withEnvironment(Map.of());
     }
 
     /** Sends messages one at a time and consumes them, with RocketMQ gRPC clients. */
@@ -129,41 +118,38 @@ class UpgradeIT {
     }
 
     /** Upgrades the followers first, as the manual says, and runs the check after each step. */
-    private void rollingUpgrade(Runnable check) {
-        int leader = cluster.awaitLeader();
+    private static void rollingUpgrade(ProcessCluster cluster, Runnable check) {
+        int leader = cluster.awaitReadyLeader(List.of(1, 2, 3));
         for (int replica = 1; replica <= 3; replica++) {
             if (replica != leader) {
-                if (!LongRun.ENABLED) {
-                    // Restarting a running replica first checks its configuration in another JVM. The leader covers
-                    // that.
-                    cluster.runScript("stop", Integer.toString(replica));
-                }
-                rollingUpgrade(replica, check);
+                upgradeReplica(cluster, replica, check);
             }
         }
         await().until(() -> cluster.cliSucceeds("raft", "transfer"));
         check.run();
-        rollingUpgrade(leader, check);
+        upgradeReplica(cluster, leader, check);
     }
 
-    private void rollingUpgrade(int replica, Runnable check) {
+    private static void upgradeReplica(ProcessCluster cluster, int replica, Runnable check) {
         cluster.restart(replica);
         await().until(() -> cluster.isReady(replica));
         check.run();
     }
 
-    private void rotateSecret(Application shop) throws IOException {
+    private static void rotateSecret(ProcessCluster cluster, Application shop) throws IOException {
         String old = Files.readString(cluster.secretFile());
         String next = "7".repeat(64);
 
         Files.writeString(cluster.secretFile(), old + "\n---\n" + next + "\n");
-        await().until(() -> cluster.cliSucceeds("cluster", "rekey", "--end"));
+        await().pollInterval(SECRET_POLL_INTERVAL).until(() -> cluster.cliSucceeds("cluster", "rekey", "--end"));
         shop.awaitProgress();
 
         Files.writeString(cluster.secretFile(), next);
-        for (int port : peerPorts()) {
-            await().untilAsserted(() -> assertThatThrownBy(() -> authenticate(old, port))
-                    .hasStackTraceContaining("the cluster secrets of the two sides differ"));
+        for (int port : peerPorts(cluster)) {
+            await().pollDelay(Duration.ZERO)
+                    .pollInterval(SECRET_POLL_INTERVAL)
+                    .untilAsserted(() -> assertThatThrownBy(() -> authenticate(old, port))
+                            .hasStackTraceContaining("the cluster secrets of the two sides differ"));
             authenticate(next, port);
         }
         shop.awaitProgress();
@@ -172,7 +158,7 @@ class UpgradeIT {
     }
 
     /** Returns the ports that require the cluster secret: the registration port, and each peer and admin port. */
-    private List<Integer> peerPorts() {
+    private static List<Integer> peerPorts(ProcessCluster cluster) {
         return Stream.of(1, 11, 12, 21, 22, 31, 32)
                 .map(offset -> cluster.replicaPort(0) + offset)
                 .toList();
@@ -189,16 +175,21 @@ class UpgradeIT {
         }
     }
 
-    /** Creates the topic and a user who may use only that topic. Returns the user's secret. */
-    private String enableAccessControl() throws IOException {
+    private record Secrets(String user, String superuser) {}
+
+    /** Creates the topic, a user who may use only that topic, and a superuser. */
+    private static Secrets enableAccessControl(ProcessCluster cluster) throws IOException {
         cluster.runCli("topic", "create", TOPIC);
-        String secret = cluster.createUser(USER);
-        cluster.runCli("user", "create", "admin", "--superuser");
+        Secrets secrets = new Secrets(
+                cluster.cliJson("user", "create", USER).get("secret").asText(),
+                cluster.cliJson("user", "create", SUPERUSER, "--superuser")
+                        .get("secret")
+                        .asText());
         cluster.runCli("acl", "grant", USER, "publish", "topic:" + TOPIC);
         cluster.runCli("acl", "grant", USER, "subscribe", "topic:" + TOPIC);
         cluster.runCli("acl", "grant", USER, "subscribe", "group:billing");
         cluster.runCli("cluster", "access", "on", "--yes");
-        return secret;
+        return secrets;
     }
 
     /** Starts a push consumer, which the client closes. Returns the growing set of the bodies that it has received. */
@@ -226,17 +217,61 @@ class UpgradeIT {
     }
 
     @Test
+    void clientsAndServersOfFeatureLevel20WorkWithCurrentOnes() throws Exception {
+        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_20);
+                SingleJvmCluster cluster = SingleJvmCluster.start("upgrade-in-one-jvm", release)) {
+            raiseFeatureLevelTo(cluster, 20);
+            Secrets secrets = enableAccessControl(cluster);
+            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser());
+
+            program.run();
+            cluster.restartNameServers();
+            upgradeWithAccessControl(cluster, secrets.user(), TestCluster.REQUEST_TIMEOUT, () -> {});
+            program.withClientOf(release).run();
+        }
+    }
+
+    @Test
+    @LongRun
+    void oldAndCurrentClientsWorkAtEachStepOfAnUpgradeFromFeatureLevel20() throws Exception {
+        try (ReleaseClassLoader release = new ReleaseClassLoader(Release.LEVEL_20);
+                TestCluster cluster = startProcesses(Release.LEVEL_20, "upgrade-20")) {
+            raiseFeatureLevelTo(cluster, 20);
+            Secrets secrets = enableAccessControl(cluster);
+            var program = new ArgosyClientProgram(cluster.endpoints(), SUPERUSER, secrets.superuser());
+            Runnable oldProgram = program.withClientOf(release);
+
+            try (KafkaRoundTrips kafka = new KafkaRoundTrips(cluster, SUPERUSER, secrets.superuser())) {
+                upgradeWithAccessControl(cluster, secrets.user(), TIMEOUT, () -> {
+                    program.run();
+                    oldProgram.run();
+                    kafka.sendAndReceive();
+                });
+            }
+        }
+    }
+
+    @Test
+    @LongRun
     void permissionsHoldDuringAnUpgradeFromFeatureLevel16AndSecretRotation() throws Exception {
-        start(Release.LEVEL_16, "upgrade-16");
-        raiseFeatureLevelTo(16);
+        try (TestCluster cluster = startProcesses(Release.LEVEL_16, "upgrade-16")) {
+            raiseFeatureLevelTo(cluster, 16);
+            Set<String> sent = upgradeWithAccessControl(
+                    cluster, enableAccessControl(cluster).user(), TIMEOUT, () -> {});
+            assertKafkaClientsShareTheTopic(cluster, sent);
+        }
+    }
+
+    /** Upgrades the replicas, raises the feature level and rotates the secret. Returns the bodies sent meanwhile. */
+    private static Set<String> upgradeWithAccessControl(
+            ProcessCluster cluster, String secret, Duration timeout, Runnable atEachStep) throws Exception {
         cluster.runCli("topic", "create", FORBIDDEN_TOPIC);
-        String secret = enableAccessControl();
         cluster.runCli("acl", "grant", USER, "subscribe", "group:shipping");
         // With this permission the user gets the topic's route, so a broker has to deny the send.
         cluster.runCli("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
 
         try (Application shop =
-                        new Application(RocketMqClientFactory.of(cluster.endpoints(), true, TIMEOUT, USER, secret));
+                        new Application(RocketMqClientFactory.of(cluster.endpoints(), true, timeout, USER, secret));
                 ArgosyClient client = TestCluster.client(cluster.endpoints())
                         .accessKey(USER, secret)
                         .tlsInsecure()
@@ -245,23 +280,22 @@ class UpgradeIT {
             Runnable check = () -> {
                 shop.awaitProgress();
                 assertSendIsDenied(client);
+                atEachStep.run();
             };
             check.run();
             await().until(() -> !shipped.isEmpty());
-            rollingUpgrade(check);
-            raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
-            rotateSecret(shop);
-            assertSendIsDenied(client);
+            rollingUpgrade(cluster, check);
+            raiseFeatureLevelTo(cluster, Feature.LEVEL_SUPPORTED);
+            rotateSecret(cluster, shop);
+            check.run();
             shop.finish();
             await().until(() -> shipped.containsAll(shop.sentBodies));
-            if (LongRun.ENABLED) {
-                assertKafkaClientsShareTheTopic(shop, shipped);
-            }
+            return shop.sentBodies;
         }
     }
 
-    private void assertKafkaClientsShareTheTopic(Application shop, Set<String> shipped) throws Exception {
-        // Kafka clients cannot authenticate.
+    private static void assertKafkaClientsShareTheTopic(TestCluster cluster, Set<String> sent) throws Exception {
+        // These clients do not log in.
         cluster.runCli("cluster", "access", "off");
         String servers = KafkaTopics.bootstrapServers(cluster);
         String body = "order from Kafka";
@@ -269,52 +303,58 @@ class UpgradeIT {
 
         assertThat(KafkaTopics.readAll(servers, TOPIC))
                 .extracting(ConsumerRecord::value)
-                .containsAll(shop.sentBodies)
+                .containsAll(sent)
                 .contains(body)
-                .hasSize(shop.sentBodies.size() + 1);
-        await().until(() -> shop.receivedBodies.contains(body) && shipped.contains(body));
+                .hasSize(sent.size() + 1);
+        try (Application shop = new Application(cluster.grpcClient());
+                ArgosyClient client = cluster.newClient()) {
+            Set<String> shipped = startPushConsumer(client);
+            await().until(() -> shop.receivedBodies.contains(body) && shipped.contains(body));
+        }
     }
 
     @Test
     @LongRun
-    void noCallFailsDuringARollingUpgradeAndSecretRotation() throws Exception {
-        start(Release.LEVEL_7, "upgrade");
-        String secret = enableAccessControl();
+    void noCallFailsDuringARollingUpgradeFromFeatureLevel7AndSecretRotation() throws Exception {
+        try (TestCluster cluster = startProcesses(Release.LEVEL_7, "upgrade-7")) {
+            String secret = enableAccessControl(cluster).user();
 
-        try (Application shop =
-                new Application(RocketMqClientFactory.of(cluster.endpoints(), true, TIMEOUT, USER, secret))) {
-            shop.awaitProgress();
-            rollingUpgrade(shop::awaitProgress);
-            rotateSecret(shop);
-            shop.finish();
+            try (Application shop =
+                    new Application(RocketMqClientFactory.of(cluster.endpoints(), true, TIMEOUT, USER, secret))) {
+                shop.awaitProgress();
+                rollingUpgrade(cluster, shop::awaitProgress);
+                rotateSecret(cluster, shop);
+                shop.finish();
+            }
         }
     }
 
     /** Today's client also runs here: it meets leaders and relays that do not know its newer requests. */
     @Test
     @LongRun
-    void noCallFailsDuringARollingUpgradeFromFeatureLevel10AndSecretRotation() throws Exception {
-        start(Release.LEVEL_10, "upgrade-10");
-        raiseFeatureLevelTo(10);
-        cluster.runCli("topic", "create", TOPIC);
+    void anonymousPlaintextClientsWorkDuringAnUpgradeFromFeatureLevel10AndSecretRotation() throws Exception {
+        try (TestCluster cluster = startProcesses(Release.LEVEL_10, "upgrade-10")) {
+            raiseFeatureLevelTo(cluster, 10);
+            cluster.runCli("topic", "create", TOPIC);
 
-        try (Application shop = new Application(new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT));
-                ArgosyClient client = TestCluster.client(cluster.endpoints())
-                        .requestTimeout(TIMEOUT)
-                        .build()) {
-            Set<String> shipped = startPushConsumer(client);
-            shop.awaitProgress();
-            await().until(() -> !shipped.isEmpty());
-            rollingUpgrade(shop::awaitProgress);
-            raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
-            shop.awaitProgress();
-            rotateSecret(shop);
-            shop.finish();
-            await().until(() -> shipped.containsAll(shop.sentBodies));
+            try (Application shop = new Application(new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT));
+                    ArgosyClient client = TestCluster.client(cluster.endpoints())
+                            .requestTimeout(TIMEOUT)
+                            .build()) {
+                Set<String> shipped = startPushConsumer(client);
+                shop.awaitProgress();
+                await().until(() -> !shipped.isEmpty());
+                rollingUpgrade(cluster, shop::awaitProgress);
+                raiseFeatureLevelTo(cluster, Feature.LEVEL_SUPPORTED);
+                shop.awaitProgress();
+                rotateSecret(cluster, shop);
+                shop.finish();
+                await().until(() -> shipped.containsAll(shop.sentBodies));
+            }
         }
     }
 
-    private void raiseFeatureLevelTo(int level) {
+    private static void raiseFeatureLevelTo(ProcessCluster cluster, int level) {
         await().until(() -> {
             var raised = cluster.cliResult("raft", "features", "--raise");
             var shown = cluster.cliResult("raft", "features", "-o", "json");
@@ -322,17 +362,5 @@ class UpgradeIT {
                     && shown.exitCode() == 0
                     && new ObjectMapper().readTree(shown.output()).get("level").asInt() == level;
         });
-    }
-
-    @Test
-    @LongRun
-    void anonymousPlaintextClientsKeepWorkingDuringARollingUpgrade() throws Exception {
-        start(Release.LEVEL_7, "upgrade-open");
-        try (Application shop = new Application(new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT))) {
-            shop.awaitProgress();
-            rollingUpgrade(shop::awaitProgress);
-            rotateSecret(shop);
-            shop.finish();
-        }
     }
 }
