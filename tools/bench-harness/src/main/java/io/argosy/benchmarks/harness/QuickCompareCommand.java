@@ -93,9 +93,12 @@ final class QuickCompareCommand implements Callable<Integer> {
     }
 
     private static double externalCpuSeconds(LocalBuild baseline, LocalBuild current) throws IOException {
-        ProcStatReader.Machine machine = ProcStatReader.ofThisMachine().machineCpu();
+        ProcStatReader proc = ProcStatReader.ofThisMachine();
+        ProcStatReader.Machine machine = proc.machineCpu();
         return machine.busySeconds()
                 + machine.stealSeconds()
+                // This process works only between the turns.
+                - proc.processCpuSeconds(ProcessHandle.current().pid()).orElseThrow()
                 - baseline.cpuSeconds().total()
                 - current.cpuSeconds().total();
     }
