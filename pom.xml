@@ -85,6 +85,8 @@
     <!-- Test output goes to target/*-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <enableOutErrElements>false</enableOutErrElements>
+    <!-- Otherwise Surefire walks the stack for every line that a test prints. -->
+    <surefire.stackTraceMaxFrames>0</surefire.stackTraceMaxFrames>
   </properties>
 
   <dependencyManagement>

@@ -244,7 +244,10 @@ if [ "$build" = yes ]; then
   # Maven would keep the classes of deleted sources if scripts/test.sh has compiled them.
   [ ! -e target/prepared ] || run_build_tool IncrementalCompiler
   # Growing the heap in steps takes a tenth of the build time.
-  MAVEN_OPTS="-XX:InitialRAMPercentage=12 -XX:MetaspaceSize=256m $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
+  build_flags="-XX:InitialRAMPercentage=12 -XX:MetaspaceSize=256m"
+  # A whole build gains from the optimizing compiler if that inlines little. Type inference throws many deep exceptions.
+  build_flags+=" -XX:TieredStopAtLevel=4 -XX:FreqInlineSize=100 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=1000 -XX:MaxJavaStackTraceDepth=20"
+  MAVEN_OPTS="$build_flags $MAVEN_OPTS" stage build -T 1C -DskipTests pre-integration-test &
   await build
   [ -z "$failed" ] || finish
 fi
