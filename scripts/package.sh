@@ -139,10 +139,10 @@ assemble() {
 
 # assemble_simulator DIR: copies the classes of "argosy sim". They are among Raft's test classes, but need no test library.
 assemble_simulator() {
-  local classes=raft/target/test-classes main=io/argosy/raft/sim/Campaign.class
-  if [ ! -f $classes/$main ] || [ -n "$(find raft/src -name '*.java' -newer $classes/$main -print -quit)" ]; then
-    compile_tests raft
-  fi
+  local classes=raft/target/test-classes source
+  for source in $(cd raft/src/test/java && find . -name '*.java'); do
+    if [ "raft/src/test/java/$source" -nt "$classes/${source%.java}.class" ]; then compile_tests raft; break; fi
+  done
   mkdir -p "$1/classes"
   cp -r $classes/io $classes/logback-simulate.xml "$1/classes/"
   find "$1/classes/io" -type f \( -name '*Test.class' -o -name '*Test$*' -o ! -name '*.class' \) -delete
