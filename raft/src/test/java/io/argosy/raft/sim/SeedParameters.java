@@ -64,7 +64,7 @@ final class SeedParameters {
         this(random, plan, Set.of());
     }
 
-    /** @param requiredFaults the kinds of faults that the run has whatever the seed draws */
+    /** @param requiredFaults the kinds of faults that the run includes for every seed */
     SeedParameters(SplittableRandom random, Plan plan, Set<FaultClass> requiredFaults) {
         Set<FaultClass> without = plan.excludedFaults();
         voters = plan.voters().orElse(VOTER_COUNTS[random.nextInt(VOTER_COUNTS.length)]);
