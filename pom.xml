@@ -74,6 +74,8 @@
     <argosy.forks>1</argosy.forks>
     <!-- A test that hangs fails after this time with its stack trace, and the run continues. -->
     <argosy.timeout>5m</argosy.timeout>
+    <!-- Parts of the long run that test one module at the same time use different names. -->
+    <tempDir>surefire</tempDir>
     <!-- The default order depends on the file system. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- Each module belongs to one of four test suites, which scripts/verify.sh runs in parallel. The default is "unit". -->
@@ -413,6 +415,7 @@
           <configuration>
             <!-- One JVM, so that one cluster runs at a time. -->
             <forkCount>1</forkCount>
+            <summaryFile>${project.build.directory}/failsafe-reports/${tempDir}-summary.xml</summaryFile>
             <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>

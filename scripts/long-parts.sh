@@ -51,15 +51,20 @@ sources_matching() {
   LC_ALL=C grep -rlE --include='*.java' "$1" {.,libs,client,tools}/*/src/test/java | qualified_names
 }
 
-# Prints the classes that use more seeds or data in the long run, by themselves or through a class that they name.
+# Turns the class names of the input into a regular expression for their simple names.
+any_simple_name() { echo "($(sed 's/.*[.]//' | paste -sd '|' -))"; }
+
+# classes_matching REGEX: like sources_matching, with the subclasses.
+classes_matching() { sources_matching "$1|extends $(sources_matching "$1" | any_simple_name)\\b"; }
+
+# Prints the classes that use more seeds or data in the long run, by themselves or through a class that they call.
 growing_classes() {
-  local grows='LongRun\.(ENABLED|RELEASE)|"argosy\.firstSeed"' helpers
-  helpers=$(sources_matching "$grows" | grep -vE '(Test|IT)$' | sed 's/.*[.]//' | paste -sd '|' -)
-  sources_matching "$grows|\\b($helpers)[.(:]|extends ($helpers)\\b"
+  local grows='LongRun\.(ENABLED|RELEASE)|"argosy\.firstSeed"'
+  classes_matching "$grows|\\b$(sources_matching "$grows" | grep -vE '(Test|IT)$' | any_simple_name)[.(:]"
 }
 
 # Prints the classes that the long run needs. All other classes would only repeat the ordinary run.
-long_run_classes() { growing_classes; sources_matching '^ *@(Long|Release)Run\b'; }
+long_run_classes() { growing_classes; classes_matching '^ *@(Long|Release)Run\b'; }
 
 # Prints the classes in which the long run needs the unmarked tests too. Ordered tests depend on the earlier ones.
 unfiltered_classes() { growing_classes; sources_matching '@TestMethodOrder'; }

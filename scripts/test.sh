@@ -76,9 +76,10 @@ compile_tests $modules
 
 # run_with_launcher MODULE: starts JUnit directly, with the settings that the POMs give to Maven's test JVMs.
 run_with_launcher() {
-  local class method selectors=() classpath settings=("${properties[@]}") log=$PWD/$1/target/test.log
+  local class method selectors=() expected='' classpath settings=("${properties[@]}") log=$PWD/$1/target/test.log
   while read -r _ class method; do
     selectors+=("--select-class=$class" "--include-methodname=$class([$].*)?#${method:-.*}")
+    expected+=" ${class##*.} ${method:+$method(}"
   done < <(grep "^$1 " <<<"$tests")
   classpath=$(test_classpath "$1")
   [ "$1" != chaos-tests ] || settings+=("-Dargosy.home=$PWD" "-Dargosy.work=$PWD/$1/target/work" "-Duser.home=$PWD/$1/target/work")
@@ -90,13 +91,16 @@ run_with_launcher() {
     "${settings[@]}" \
     -cp "$classpath" org.junit.platform.console.ConsoleLauncher execute --disable-banner --disable-ansi-colors \
     "--redirect-stdout=$log" "--redirect-stderr=$log" "${selectors[@]}" </dev/null) |
-    awk -v output="$1/target/test.log" '
+    awk -v output="$1/target/test.log" -v expected="$expected" '
       /^\[ +[0-9]+ (tests|containers) / { count[$3 " " $4] = $2; next }
-      NF { print }
+      NF { print; report = report $0 }
       END {
+        for (i = split(expected, names); i > 0; i--) {
+          if (!index(report, " " names[i])) { sub(/[(]/, "", names[i]); print "No test matches " names[i]; missing = 1 }
+        }
         printf "%d passed, %d failed, %d skipped; the output of the tests is in %s\n", count["tests successful"],
           count["tests failed"] + count["containers failed"], count["tests skipped"] + count["tests aborted"], output
-        exit !count["tests successful"]
+        exit missing || !count["tests successful"]
       }'
 }
 
@@ -110,7 +114,7 @@ run_with_maven() {
   rm -rf "$1"/target/*-reports
   mvn -B -q -pl "$1" -am verify "-Dtest=${unit:-none}" "-Dit.test=${packaged:-none}" "${properties[@]}" \
     -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false &&
-    grep -h '^Tests run: [1-9]' "$1"/target/*-reports/*.txt
+    awk '/^Tests run: / { print; ran += $3 - $9 } END { exit !ran }' "$1"/target/*-reports/*.txt
 }
 
 status=0 needs_shaded_jars='(IT|PublicApiTest|OrdersTest)($|[ #])'

@@ -20,10 +20,9 @@ class LongRunPartsTest {
 
     @Test
     void everyTestClassIsInExactlyOneCiShard() throws Exception {
-        List<String> assigned = new ArrayList<>();
-        for (String part : runScript("verify.sh --list-parts").lines().toList()) {
-            runScript("verify.sh --list-parts --part " + part).lines().forEach(assigned::add);
-        }
+        String parts = runScript("verify.sh --list-parts").strip().replace('\n', ',');
+        List<String> assigned =
+                runScript("verify.sh --list-parts --part " + parts).lines().toList();
 
         List<String> existing = testClasses();
         assertThat(existing)
@@ -47,6 +46,13 @@ class LongRunPartsTest {
 
         assertThat(tested)
                 .containsExactlyInAnyOrderElementsOf(matches("(?m)^ +(S\\d+)  ", runScript("chaos.sh --help")));
+    }
+
+    @Test
+    void longRunSelectsLongTestsAndClassesThatGrowDirectlyByAHelperOrByInheritance() throws Exception {
+        assertThat(runInRoot(". scripts/long-parts.sh; long_run_classes"))
+                .contains(".SnapshotIT\n", ".SeedsTest\n", ".CorruptionTest\n", ".DelayedMessagesInOwnRowsTest\n")
+                .doesNotContain(".CommandsTest\n", ".BadInputIT\n");
     }
 
     @Test
@@ -94,7 +100,13 @@ class LongRunPartsTest {
     }
 
     private static String runScript(String command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder("bash", "-c", "../scripts/" + command).start();
+        return runInRoot("scripts/" + command);
+    }
+
+    private static String runInRoot(String command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder("bash", "-c", command)
+                .directory(ROOT.toFile())
+                .start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         String errors = new String(process.getErrorStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as("%s: %s", command, errors).isZero();
