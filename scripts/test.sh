@@ -71,8 +71,11 @@ for name in "${names[@]}"; do
   done
 done
 modules=$(printf %s "$tests" | cut -d ' ' -f 1 | sort -u)
+needed=$modules
+# This test reads the class files of all modules.
+[[ $tests != *.TestCodeRulesTest\ * ]] || needed=$(list_modules)
 # shellcheck disable=SC2086
-compile_tests $modules
+compile_tests $needed
 
 # run_with_launcher MODULE: starts JUnit directly, with the settings that the POMs give to Maven's test JVMs.
 run_with_launcher() {

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the parts in {@code scripts/long-parts.txt} together run every test once. */
 class LongRunPartsTest {
@@ -36,15 +35,8 @@ class LongRunPartsTest {
     }
 
     @Test
-    void everyChaosScenarioIsInExactlyOneClass() throws Exception {
-        Stream<String> tested = testClasses().stream()
-                .filter(name -> name.endsWith("ChaosIT"))
-                .map(name -> Class.forName(getClass().getModule(), name))
-                .flatMap(type -> Stream.of(type.getDeclaredMethods()))
-                .flatMap(method -> Stream.of(method.getAnnotationsByType(ValueSource.class)))
-                .flatMap(source -> Stream.of(source.strings()));
-
-        assertThat(tested)
+    void everyChaosScenarioIsInExactlyOnePartOfTheReleaseRun() throws Exception {
+        assertThat(ChaosPart.allScenarios(true))
                 .containsExactlyInAnyOrderElementsOf(matches("(?m)^ +(S\\d+)  ", runScript("chaos.sh --help")));
     }
 

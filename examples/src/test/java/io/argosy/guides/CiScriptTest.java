@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the testing guide's script for the CI of other languages. */
 final class CiScriptTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** Stands for an application's tests: reports its variables, and fails when its input ends. */
     private static final String TEST_COMMAND = "printenv ARGOSY_ENDPOINTS ARGOSY_SECRET_FILE KAFKA_BOOTSTRAP_SERVERS"

@@ -43,14 +43,6 @@ class FaultSelectionTest {
         assertThat(faultNames(scenarios)).doesNotHaveDuplicates();
     }
 
-    @Test
-    void releaseRunsEveryScenarioOnce() {
-        assertThat(ChaosPart.allScenarios(true))
-                .containsAll(FAULT_SCENARIOS)
-                .containsAll(FEATURE_SCENARIOS)
-                .doesNotHaveDuplicates();
-    }
-
     private static List<String> faultNames(List<String> scenarios) {
         List<String> names = new ArrayList<>();
         for (String scenario : scenarios) {

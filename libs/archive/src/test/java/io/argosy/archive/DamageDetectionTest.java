@@ -48,8 +48,9 @@ class DamageDetectionTest {
 
         for (String key : objects) {
             byte[] original = bytesOf(key);
+            long caseNumber = objects.indexOf(key);
             for (Damage damage : Damage.values()) {
-                if (!CaseSampler.includes(objects.indexOf(key) + (long) damage.ordinal(), Damage.values().length)) {
+                if (!CaseSampler.includes(caseNumber++, Damage.values().length)) {
                     continue;
                 }
                 injectCorruption(damage, key, objects);

@@ -79,7 +79,7 @@ record QuickComparisonReport(List<Round> rounds, double externalCpuShare) {
     /** A build is idle during the turns of the other, so the columns are exchanged. */
     private String idleRow() {
         List<Round> exchanged = rounds.stream()
-                .map(round -> new Round(round.current(), round.baseline()))
+                .map(round -> new Round(/* baseline= */ round.current(), /* current= */ round.baseline()))
                 .toList();
         return new QuickComparisonReport(exchanged, externalCpuShare)
                 .row("idle CPU, % of a core", turn -> 100 * turn.otherBuildCpu().withoutCompilers() / turn.seconds());
