@@ -17,8 +17,8 @@ run_parts() {
   for name in $parallel $alone; do
     if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; break; fi
   done
+  for name in $alone; do start_part "$name"; await_fewer_parts_than 1; done
   for name in $parallel; do await_fewer_parts_than $((cores > 4 ? 4 : cores)); start_part "$name"; done
-  for name in $alone; do await_fewer_parts_than 1; start_part "$name"; done
   await_fewer_parts_than 1
 }
 
