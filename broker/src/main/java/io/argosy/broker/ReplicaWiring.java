@@ -15,7 +15,6 @@ import io.argosy.broker.protocol.registration.BrokerGroupRouteCache;
 import io.argosy.broker.protocol.rocketmq.SystemTimeScheduler;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.store.StoreClosedException;
-import io.argosy.raft.RaftStatus;
 import io.argosy.raft.node.RaftEnvironment;
 import io.argosy.raft.node.RaftServer;
 import io.argosy.raft.storage.CorruptStoreException;
@@ -171,7 +170,6 @@ final class ReplicaWiring {
                         openFeatureLevelHold(config),
                         backup.environment,
                         context.clock,
-                        () -> context.clock.isComparedWithPeers() || hasAtMostOneVoter(node.status()),
                         context.nanoClock,
                         () -> ThreadLocalRandom.current().nextLong()),
                 lifecycle);
@@ -185,12 +183,6 @@ final class ReplicaWiring {
         } catch (StoreClosedException e) {
             log.debug("the state is not flushed: a failed restore has closed the store");
         }
-    }
-
-    private static boolean hasAtMostOneVoter(RaftStatus status) {
-        return status.membership()
-                .filter(members -> members.voters().size() > 1)
-                .isEmpty();
     }
 
     private static FeatureLevelHold openFeatureLevelHold(BrokerConfig config) {

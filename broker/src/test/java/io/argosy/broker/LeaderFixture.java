@@ -184,7 +184,7 @@ public final class LeaderFixture {
             sendHandler = Optional.of(new SendHandler(new MessagePublisher(
                     proposer,
                     topicResolver(proposer, topics, autoCreate, gate(), clock),
-                    new DelayedMessageAdmission("g1", features, pendingTable, () -> true, any -> Optional.empty()),
+                    new DelayedMessageAdmission("g1", features, pendingTable, any -> Optional.empty()),
                     clock)));
         }
         sendHandler
@@ -237,7 +237,7 @@ public final class LeaderFixture {
                 proposer,
                 topicResolver(proposer, topics, autoCreate, gate(), clock),
                 features,
-                new DelayedMessageAdmission("g1", features, pendingTable, () -> true, any -> Optional.empty()),
+                new DelayedMessageAdmission("g1", features, pendingTable, any -> Optional.empty()),
                 clock);
     }
 

@@ -71,7 +71,6 @@ public final class SingleNodeLeader implements AutoCloseable {
                                                 () -> 0))
                                 .environment,
                         InstantSource.system(),
-                        () -> true,
                         nanoClock,
                         new Random(1)::nextLong),
                 lifecycle);

@@ -16,9 +16,11 @@ import org.slf4j.LoggerFactory;
  * The wall clock of a Raft group. It follows the local clock unless the majority of replicas report a different time,
  * in which case it follows the majority (R62). One wrong clock out of three therefore does not affect the group's time.
  *
- * <p>With only two replicas it is unknown which clock is wrong, so the time continues as before. A single replica
- * follows its local clock, but ignores jumps that are reverted within 30 s. Otherwise, a message delivered while the
- * clock was briefly an hour ahead would stay invisible for an hour. Thread-safe.
+ * <p>With only two replicas it is unknown which clock is wrong, so the time continues as before. After a start there is
+ * no such time, and the earlier clock is used: a late delivery can be made up for, but an early one cannot be undone.
+ *
+ * <p>The only voter of a group follows its local clock, but ignores jumps that are reverted within 30 s. Otherwise, a
+ * message delivered while the clock was briefly an hour ahead would stay invisible for an hour. Thread-safe.
  */
 public final class MajorityWallClock implements InstantSource {
 
@@ -92,20 +94,17 @@ public final class MajorityWallClock implements InstantSource {
 
     private volatile ClockSkew skew = new ClockSkew(0, 1);
 
-    private volatile boolean comparedWithPeers;
+    private volatile boolean confirmed;
 
     /** The total that tests have passed to {@link #advance}. Written only under this object's monitor. */
     private volatile long testAdvanceMillis;
 
     // The latest clock reading from each other replica. Guarded by this.
     private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
-    /**
-     * A past value of the Raft group's time that was passed to {@link #recordLastKnownTime}, stored as an offset from the
-     * monotonic clock. If two replicas' clocks disagree at startup, the clock closer to this value is trusted.
-     */
-    private OptionalLong lastKnownTimeOffset = OptionalLong.empty();
+    /** The lower bound from {@link #recordLastKnownTime}, as an offset from the monotonic clock. */
+    private long offsetMillisMin = Long.MIN_VALUE;
 
-    private long lastKnownTimeRecordedNanos;
+    private boolean onlyVoter;
     private OptionalLong skewedSinceNanos = OptionalLong.empty();
     private boolean skewLogged;
 
@@ -166,13 +165,8 @@ public final class MajorityWallClock implements InstantSource {
                 next = ClockOffset.local(told - monotonicMillis(nanos));
             } else if (now.unconfirmedJumpSinceNanos.isEmpty()) {
                 next = new ClockOffset(now.offsetMillis, false, OptionalLong.of(nanos));
-            } else if (nanos - now.unconfirmedJumpSinceNanos.getAsLong() < JUMP_CONFIRMATION_NANOS) {
-                return expected;
             } else {
-                next = ClockOffset.local(told - monotonicMillis(nanos));
-                log.warn(
-                        "this machine's clock was changed, the replica uses the new time changedMillis={}",
-                        told - expected);
+                return expected;
             }
             compareAndSetClockOffset(now, next);
         }
@@ -201,18 +195,30 @@ public final class MajorityWallClock implements InstantSource {
         return now.isSkewed() && now.hasEnoughSamples();
     }
 
-    /** Returns whether the clock has been compared with a peer's since startup, so that any skew is known. */
-    public boolean isComparedWithPeers() {
-        return comparedWithPeers;
+    /**
+     * Returns whether the time was confirmed since the start. Until then, the replica must not become the leader, because
+     * the replicated time never decreases.
+     */
+    public boolean isConfirmed() {
+        return confirmed;
     }
 
-    /**
-     * Supplies a past value of the Raft group's time. If two replicas' clocks disagree at startup, the clock closer to
-     * this value is trusted.
-     */
+    /** Confirms the time without a comparison, for a group in which none is possible. */
+    public void confirm() {
+        confirmed = true;
+    }
+
+    /** Sets whether this replica is the only voter, whose clock needs no confirmation by a peer. */
+    public synchronized void setOnlyVoter(boolean onlyVoter) {
+        this.onlyVoter = onlyVoter;
+        if (onlyVoter) {
+            confirm();
+        }
+    }
+
+    /** Supplies a past value of the Raft group's time. At the first comparison, a clock before this time is wrong. */
     public synchronized void recordLastKnownTime(long millis) {
-        lastKnownTimeRecordedNanos = nanoClock.getAsLong();
-        lastKnownTimeOffset = OptionalLong.of(millis - testAdvanceMillis - monotonicMillis(lastKnownTimeRecordedNanos));
+        offsetMillisMin = millis - testAdvanceMillis - monotonicMillis(nanoClock.getAsLong()) - SKEW_MILLIS_MAX;
     }
 
     /**
@@ -246,20 +252,19 @@ public final class MajorityWallClock implements InstantSource {
             skew = new ClockSkew(ahead, 1);
             if (now.fromPeers && Math.abs(ahead) <= SKEW_MILLIS_MAX / 2) {
                 offset = ClockOffset.local(ownOffset);
+            } else if (onlyVoter) {
+                followLastingJump(ownOffset, nanos);
             }
             logSkew(nanos);
             return;
         }
-        comparedWithPeers = true;
-        // If the replicas' clocks have no clear majority, trust the clock that is closest to a reference time. The
-        // reference is the past group time that remember() supplied, if that call was recent. Otherwise it is the time
-        // that this replica has been using so far.
-        boolean isNews = nanos - lastKnownTimeRecordedNanos <= JUMP_CONFIRMATION_NANOS;
-        long soFar = isNews ? lastKnownTimeOffset.orElse(now.offsetMillis) : now.offsetMillis;
-        lastKnownTimeOffset = OptionalLong.empty();
         long low = offsets[(offsets.length - 1) / 2];
         long high = offsets[offsets.length / 2];
-        long most = Math.abs(low - soFar) <= Math.abs(high - soFar) ? low : high;
+        // The two medians differ only if the number of clocks is even.
+        boolean useLow = confirmed
+                ? Math.abs(low - now.offsetMillis) <= Math.abs(high - now.offsetMillis)
+                : low >= offsetMillisMin;
+        long most = useLow ? low : high;
         long farther = Math.abs(ownOffset - low) > Math.abs(ownOffset - high) ? low : high;
         skew = new ClockSkew(ownOffset - farther, offsets.length);
         long off = Math.abs(ownOffset - most);
@@ -267,10 +272,22 @@ public final class MajorityWallClock implements InstantSource {
         // the threshold would change the time source on every comparison.
         if (off > (now.fromPeers ? SKEW_MILLIS_MAX / 2 : SKEW_MILLIS_MAX)) {
             offset = new ClockOffset(most, true, OptionalLong.empty());
-        } else if (now.fromPeers || off <= JUMP_THRESHOLD_MILLIS) {
+        } else if (now.fromPeers || !confirmed || off <= JUMP_THRESHOLD_MILLIS) {
+            offset = ClockOffset.local(ownOffset);
+        } else {
+            followLastingJump(ownOffset, nanos);
+        }
+        confirm();
+        logSkew(nanos);
+    }
+
+    private void followLastingJump(long ownOffset, long nanos) {
+        if (nanos - offset.unconfirmedJumpSinceNanos.orElse(nanos) >= JUMP_CONFIRMATION_NANOS) {
+            log.warn(
+                    "this machine's clock was changed, the replica uses the new time changedMillis={}",
+                    ownOffset - offset.offsetMillis);
             offset = ClockOffset.local(ownOffset);
         }
-        logSkew(nanos);
     }
 
     private void logSkew(long nanos) {

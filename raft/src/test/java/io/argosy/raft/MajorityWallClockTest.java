@@ -60,6 +60,7 @@ class MajorityWallClockTest {
 
     @Test
     void singleReplicaIgnoresARevertedClockJump() {
+        clock.setOnlyVoter(true);
         for (long jump : new long[] {HOUR, -HOUR}) {
             advanceTime(10);
             localSkewMillis = jump;
@@ -73,6 +74,7 @@ class MajorityWallClockTest {
 
     @Test
     void singleReplicaFollowsAClockChangeAfterThirtySeconds() {
+        clock.setOnlyVoter(true);
         localSkewMillis = HOUR;
         assertThat(clock.millis()).isEqualTo(nowMillis);
         advanceTime(30_000);
@@ -169,10 +171,52 @@ class MajorityWallClockTest {
         }
     }
 
-    /** While a group is upgraded, the others' clocks are heard one after the other, and late. */
     @Test
-    void lastLogTimestampBreaksClockTiesOnlyAtStartup() {
+    void fastClockLosesTheFirstComparisonHoweverLateThatIs() {
+        localSkewMillis = HOUR;
         clock = newClock();
+        clock.recordLastKnownTime(nowMillis - DAY);
+        advanceTime(600_000);
+        assertThat(clock.isConfirmed()).isFalse();
+
+        skewMillisByPeer.put(2, 0L);
+        samplePeers();
+
+        assertThat(clock.isConfirmed()).isTrue();
+        assertThat(clock.millis()).isEqualTo(nowMillis);
+    }
+
+    @Test
+    void isolatedReplicaDoesNotFollowAJump() {
+        skewMillisByPeer.put(2, 0L);
+        samplePeers();
+        skewMillisByPeer.clear();
+        advanceTime(10_000);
+        localSkewMillis = HOUR;
+        for (int minute = 0; minute < 3; minute++) {
+            advanceTime(60_000);
+            assertThat(clock.millis()).isEqualTo(nowMillis);
+        }
+
+        skewMillisByPeer.put(2, 0L);
+        advanceTime(60_000);
+
+        assertThat(clock.millis()).isEqualTo(nowMillis);
+    }
+
+    @Test
+    void clockThatIsCorrectedBeforeTheFirstComparisonAppliesAtOnce() {
+        localSkewMillis = DAY;
+        clock = newClock();
+        localSkewMillis = 0;
+        skewMillisByPeer.put(2, -3_000L);
+        samplePeers();
+        assertThat(clock.millis()).isEqualTo(nowMillis);
+    }
+
+    @Test
+    void onlyVoterKeepsItsTimeWhenAReplicaWithASlowClockJoins() {
+        clock.setOnlyVoter(true);
         clock.recordLastKnownTime(nowMillis - HOUR);
         advanceTime(10 * HOUR);
         skewMillisByPeer.put(2, -HOUR);

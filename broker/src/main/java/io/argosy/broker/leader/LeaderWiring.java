@@ -89,7 +89,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -112,8 +111,6 @@ public final class LeaderWiring {
      * @param responseBudget the limit on memory held by responses, shared by all client reads
      * @param autoCreateGuard what this broker knows about the other broker groups of the cluster
      * @param featureLevelHold an upper limit on the feature level that this replica advertises
-     * @param clockSkewChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
-     *     wrong clock would have been detected
      * @param randomLongs fast and thread-safe, but not suitable for secrets
      */
     public record Dependencies(
@@ -134,7 +131,6 @@ public final class LeaderWiring {
             FeatureLevelHold featureLevelHold,
             BackupEnvironment backup,
             InstantSource clock,
-            BooleanSupplier clockSkewChecked,
             LongSupplier nanoClock,
             LongSupplier randomLongs) {}
 
@@ -259,10 +255,7 @@ public final class LeaderWiring {
                 dependencies.nanoClock);
         backlogs = new TopicBacklogs(state, consumerGroupExpiry::isExpired, dependencies.nanoClock);
         purger = new DeletedResourcePurger(
-                state,
-                proposer,
-                () -> leadership.view().isLeader() && dependencies.clockSkewChecked.getAsBoolean(),
-                clock);
+                state, proposer, () -> leadership.view().isLeader(), clock);
         deletionMonitor = new UnreadDeletionMonitor(
                 state.consumerGroups(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
@@ -311,7 +304,6 @@ public final class LeaderWiring {
                                 retention::isWaitingForBackup,
                                 dependencies.backup,
                                 clock,
-                                dependencies.clockSkewChecked,
                                 dependencies.nanoClock),
                         dependencies.executors.newTimer("backup")));
         featureLevelComponents = new FeatureLevelComponents(
@@ -342,16 +334,12 @@ public final class LeaderWiring {
                 pendingMessages,
                 clock,
                 dependencies.executors.workers());
-        service.setExpiryConditions(dependencies.clockSkewChecked, gate);
+        service.setExpiryWriteGate(gate);
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
         orphanedMessageCanceler = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
-                dependencies.group,
-                state.features(),
-                state.pending(),
-                dependencies.clockSkewChecked,
-                pendingBudget::rejectionReason);
+                dependencies.group, state.features(), state.pending(), pendingBudget::rejectionReason);
         ConsumerGroupAccess groups = new ConsumerGroupAccess(
                 state.consumerGroups()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
@@ -422,7 +410,6 @@ public final class LeaderWiring {
                         pendingMessages,
                         dependencies.state.features(),
                         dependencies.clock,
-                        dependencies.clockSkewChecked,
                         topicResolver::lookupCount,
                         dependencies.executors.newTimer("delayed-messages")));
         delayScheduler = Optional.of(due);

@@ -175,8 +175,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a replica that leads again does not look for what a snapshot brought",
                         "leader/timer/DelayedMessageScheduler.java",
-                        "scanStart = INITIAL_SCAN_POSITION;\n            clockSyncWaitsLeft",
-                        "clockSyncWaitsLeft",
+                        "this scheduler.\n            scanStart = INITIAL_SCAN_POSITION;",
+                        "this scheduler.",
                         "leader.timer.DelayedMessagesTest.messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain"),
                 new Mutant(
                         "receipt handles from before a restore stay valid",

@@ -100,6 +100,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final DuplicatePeerDetector duplicateDetector;
     private final LongSupplier nanoClock;
     private final MajorityWallClock clock;
+    private final Map<ReplicaId, RaftMessage> waitingVoteRequests = new ConcurrentHashMap<>();
 
     /** The peers that reject this process's streams, with their reasons. */
     private final Map<ReplicaId, String> rejectionsByPeer = new ConcurrentHashMap<>();
@@ -193,9 +194,26 @@ public final class GrpcPeerTransport implements PeerTransport {
                             channel,
                             CLOCK_CHECK_MILLIS,
                             (stub, response) -> stub.tellTime(TellTimeRequest.getDefaultInstance(), response));
-                    var unused = told.thenAccept(
-                            time -> clock.recordSample(peer, time.getMillis(), askedNanos, nanoClock.getAsLong()));
+                    var unused = told.whenComplete((time, failure) -> {
+                        if (failure == null) {
+                            clock.recordSample(peer, time.getMillis(), askedNanos, nanoClock.getAsLong());
+                        } else if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
+                            clock.confirm();
+                        }
+                        sendVoteRequests();
+                    });
                 });
+    }
+
+    /** Sends nothing before the clock is confirmed, so that this replica cannot be elected with a wrong time (R62). */
+    private void sendVoteRequests() {
+        if (clock.isConfirmed()) {
+            waitingVoteRequests.forEach((peer, request) -> {
+                if (waitingVoteRequests.remove(peer, request)) {
+                    sendNow(peer, request);
+                }
+            });
+        }
     }
 
     @Override
@@ -206,6 +224,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     @Override
     public synchronized void joinGroup(Membership joined) {
         membership = Optional.of(joined);
+        clock.setOnlyVoter(
+                joined.voters().size() == 1 && joined.voter(config.self()).isPresent());
         config.peers().keySet().forEach(this::connect);
         joined.members().forEach(member -> connect(member.id()));
         List<ReplicaId> gone =
@@ -288,6 +308,15 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public void send(ReplicaId to, RaftMessage message) {
+        if (message instanceof RaftMessage.VoteRequest) {
+            waitingVoteRequests.put(to, message);
+            sendVoteRequests();
+        } else {
+            sendNow(to, message);
+        }
+    }
+
+    private void sendNow(ReplicaId to, RaftMessage message) {
         Map<PeerStreamKind, OutboundPeerStream> byKind = outboundStreams.get(to);
         if (byKind == null) {
             log.debug("no link to peer={}, dropped {}", to, message);
@@ -578,8 +607,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             if (kind == PeerStreamKind.APPEND) {
                 peerListener.onPeerStreamOpened(peer, session);
             } else {
-                // Sample the peer's clock right away, because this replica may become the leader before the next
-                // periodic check for clock skew.
+                // Vote requests may be waiting for this sample.
                 sampleClock(peer);
             }
         }

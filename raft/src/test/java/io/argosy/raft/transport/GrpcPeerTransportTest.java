@@ -45,6 +45,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +66,8 @@ class GrpcPeerTransportTest {
     private final List<PeerTransport> startedTransports = new ArrayList<>();
     private final RecordingListener firstListener = new RecordingListener(firstMember);
     private final RecordingListener secondListener = new RecordingListener(secondMember);
+    private final AtomicLong addedNanos = new AtomicLong();
+    private volatile boolean slowClockSamples;
 
     @AfterEach
     void close() {
@@ -96,7 +99,7 @@ class GrpcPeerTransportTest {
                 () -> 0,
                 PeerCredentials.of(secret, new SecureRandom()),
                 new SecureRandom(),
-                System::nanoTime,
+                () -> System.nanoTime() + (slowClockSamples ? addedNanos.addAndGet(2_000_000_000L) : 0),
                 new MajorityWallClock(() -> Instant.now().plus(ahead), System::nanoTime),
                 otherServices);
         transport.start(listener);
@@ -141,6 +144,26 @@ class GrpcPeerTransportTest {
         await().until(() -> all.get(1).isLocalClockSkewed());
         assertThat(all.get(0).isLocalClockSkewed()).isFalse();
         assertThat(all.get(2).isLocalClockSkewed()).isFalse();
+    }
+
+    @Test
+    @Tag("R62")
+    void voteRequestWaitsUntilTheClockIsConfirmed() {
+        slowClockSamples = true;
+        GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
+        start(secondMember, SECRET, secondListener).joinGroup(group);
+        transport.joinGroup(group);
+        RaftMessage request = new RaftMessage.VoteRequest(5, 10, 4, true, false, true, false);
+
+        await().until(() -> {
+            transport.send(REPLICA_TWO, request);
+            transport.send(REPLICA_TWO, new RaftMessage.TimeoutNow(1));
+            return secondListener.messages().size() > 1;
+        });
+        assertThat(secondListener.messages()).doesNotContain(request);
+
+        slowClockSamples = false;
+        await().until(() -> secondListener.messages().contains(request));
     }
 
     @Test

@@ -38,7 +38,6 @@ public final class Archiver implements AutoCloseable {
      * The components that the backup uses.
      *
      * @param blocksRetention whether retention would delete entries now if they were in the backup
-     * @param clockSkewChecked whether this replica's clock has been compared with the other replicas' clocks
      */
     public record Dependencies(
             RaftNode raft,
@@ -50,7 +49,6 @@ public final class Archiver implements AutoCloseable {
             BooleanSupplier blocksRetention,
             BackupEnvironment environment,
             InstantSource clock,
-            BooleanSupplier clockSkewChecked,
             LongSupplier nanoClock) {
 
         /** Opens the backup, such that any read of the seal of a take-over closes the fence at once. May block. */

@@ -79,7 +79,7 @@ final class BackupMaintenance {
         if (isExpiring()) {
             return;
         }
-        if (expiryRequested && context.dependencies.clockSkewChecked().getAsBoolean()) {
+        if (expiryRequested) {
             expiryRequested = false;
             // Confirm leadership first. A deposed leader may not know that an operator has extended the backup's
             // retention, and would delete too much.

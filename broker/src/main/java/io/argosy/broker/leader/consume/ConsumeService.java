@@ -275,9 +275,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 loop::execute);
     }
 
-    /** Keeps expired messages until a wrong clock would have been detected, and the log has space for their copies. */
-    public void setExpiryConditions(BooleanSupplier clockChecked, WriteGate gate) {
-        term.setClockCheck(clockChecked);
+    /** Keeps expired messages until the log has space for their copies. */
+    public void setExpiryWriteGate(WriteGate gate) {
         expiredMessages.setGate(gate);
     }
 

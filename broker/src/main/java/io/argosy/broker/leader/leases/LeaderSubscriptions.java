@@ -30,7 +30,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.slf4j.Logger;
@@ -251,7 +250,6 @@ public final class LeaderSubscriptions {
     private long nonceCounter;
     private final List<DeferredRequest> deferredRequests = new ArrayList<>();
     private ObjIntConsumer<ActiveSubscription> onExpiredReserved = (active, queueId) -> {};
-    private volatile BooleanSupplier clockChecked = () -> true;
     private Runnable onStoppedServing = () -> {};
     private final ConsumerCrashTracker consumerCrashTracker;
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
@@ -285,11 +283,6 @@ public final class LeaderSubscriptions {
     /** Sets the listener that dead-letters the expired messages of a subscription's queue. */
     public void setExpiredListener(ObjIntConsumer<ActiveSubscription> listener) {
         onExpiredReserved = listener;
-    }
-
-    /** Sets the test for whether the clock has been compared with those of the other replicas. Thread-safe. */
-    public void setClockCheck(BooleanSupplier checked) {
-        clockChecked = checked;
     }
 
     public void onLeadershipChanged(LeadershipView.View view) {
@@ -763,11 +756,6 @@ public final class LeaderSubscriptions {
         }
 
         @Override
-        public boolean isClockChecked() {
-            return clockChecked.getAsBoolean();
-        }
-
-        @Override
         public boolean discardsExpired() {
             return groupTable.settings(key.group).discardsExpired();
         }
@@ -779,7 +767,7 @@ public final class LeaderSubscriptions {
 
         @Override
         public void scheduleNextStep(Runnable action) {
-            loop.scheduleAt(loop.nanoTime() + (isClockChecked() ? EXPIRY_STEP_NANOS : RECHECK_NANOS), () -> {
+            loop.scheduleAt(loop.nanoTime() + EXPIRY_STEP_NANOS, () -> {
                 action.run();
                 Optional.ofNullable(subscriptions.get(key)).ifPresent(ActiveSubscription::wake);
             });

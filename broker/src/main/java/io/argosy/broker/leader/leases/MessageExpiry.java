@@ -26,9 +26,6 @@ final class MessageExpiry {
 
         long nowMillis();
 
-        /** Returns whether a wrong clock would have been detected. Until then, no message is removed. */
-        boolean isClockChecked();
-
         boolean discardsExpired();
 
         /** Starts moving the queue's {@linkplain LeaseTable#reservedExpired reserved messages}. */
@@ -85,9 +82,6 @@ final class MessageExpiry {
     }
 
     private void remove(QueueDeliveryState queue, long first, long limit, LongPredicate wanted) {
-        if (!environment.isClockChecked()) {
-            countTowardStep(remainingInStep);
-        }
         boolean discard = environment.discardsExpired();
         boolean retry = queue.progress.lease(first).isPresent();
         // A message that waits for a retry already has its memory.

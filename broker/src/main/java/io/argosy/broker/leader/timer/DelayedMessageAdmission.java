@@ -9,22 +9,18 @@ import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
  * Decides whether the broker accepts a delayed message or a half message (an uncommitted transactional message). The
  * decision depends on the delivery time, the feature level and how many such messages are already stored.
  *
- * @param clockSkewChecked whether this replica has compared its clock with the other replicas, so that a wrong clock would
- *     have been detected
  * @param budgetProblem returns the error text if a topic has no room for more such messages
  */
 public record DelayedMessageAdmission(
         String brokerGroup,
         FeatureLevel features,
         PendingMessageTable pendingTable,
-        BooleanSupplier clockSkewChecked,
         Function<TopicView, Optional<String>> budgetProblem) {
 
     static final Duration DELAY_MAX = Duration.ofDays(366);
@@ -44,15 +40,9 @@ public record DelayedMessageAdmission(
         return features.isOn(Feature.USER_SCOPED_CLIENTS);
     }
 
-    /**
-     * Returns whether the message must be stored for later delivery instead of being enqueued now. A message that seems
-     * due is also stored if this replica has not yet compared its clock with the other replicas, because the clock may
-     * be wrong.
-     */
+    /** Returns whether the message must be stored for later delivery instead of being enqueued now. */
     public boolean isDelayed(PendingReleaseCondition condition, long nowMillis) {
-        return !(condition instanceof PendingReleaseCondition.Time time)
-                || time.millis() > nowMillis
-                || !clockSkewChecked.getAsBoolean();
+        return !(condition instanceof PendingReleaseCondition.Time time) || time.millis() > nowMillis;
     }
 
     /** Returns an error if the topic has no room for more delayed and transactional messages. */

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -40,8 +39,6 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private static final int SCAN_MESSAGES_MIN = 256;
 
     private static final long RETRY_MILLIS = 100;
-    /** How often a new leader postpones deliveries until its clock is compared with the others: 2 s in total. */
-    private static final int CLOCK_SYNC_WAITS_MAX = 20;
     /** The maximum interval between scans. A timer alone is not enough, because the wall clock may be adjusted. */
     private static final long RESCAN_MILLIS = 1000;
 
@@ -53,7 +50,6 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private final PendingMessageReader pendingReader;
     private final FeatureLevel features;
     private final InstantSource clock;
-    private final BooleanSupplier clockSkewChecked;
     private final ScheduledTaskThread timer;
 
     // The following fields are accessed only on the timer thread.
@@ -69,15 +65,12 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private boolean lastProposalRejected;
 
     private boolean leading;
-    private int clockSyncWaitsLeft;
     private Runnable cancelWakeUp = () -> {};
     private long wakeUpMillis = Long.MAX_VALUE;
 
     /**
      * Creates the scheduler and starts the first scan for due messages.
      *
-     * @param clockSkewChecked whether this replica has compared its clock with the other replicas, so that a wrong clock
-     *     would have been detected
      * @param sendCount a counter of send requests; a backlog of due messages is delivered more slowly while producers
      *     send
      */
@@ -88,7 +81,6 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             PendingMessageReader pendingReader,
             FeatureLevel features,
             InstantSource clock,
-            BooleanSupplier clockSkewChecked,
             LongSupplier sendCount,
             ScheduledTaskThread timer) {
         this.proposer = proposer;
@@ -97,7 +89,6 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         this.pendingReader = pendingReader;
         this.features = features;
         this.clock = clock;
-        this.clockSkewChecked = clockSkewChecked;
         this.pacer = new DelayedDeliveryPacer(sendCount);
         this.timer = timer;
         pendingTable.onScheduled(earliest -> execute(() -> onStored(earliest)));
@@ -149,14 +140,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             leading = leads;
             // A snapshot may have added delayed messages without notifying this scheduler.
             scanStart = INITIAL_SCAN_POSITION;
-            clockSyncWaitsLeft = CLOCK_SYNC_WAITS_MAX;
         }
         if (!leading) {
-            return;
-        }
-        if (clockSyncWaitsLeft > 0 && !clockSkewChecked.getAsBoolean()) {
-            clockSyncWaitsLeft--;
-            wakeAt(clock.millis() + RETRY_MILLIS);
             return;
         }
         long nowMillis = clock.millis();

@@ -530,26 +530,6 @@ final class ArchiverTest {
     }
 
     @Test
-    void backupExpiryRequiresAVerifiedClock() {
-        ArchivingReplica replica = startWithBackup();
-        long firstMillis = replica.status().getRestorableFromMillis();
-        replica.clockChecked = false;
-        for (int day = 0; day < 5; day++) {
-            replica.advanceClockWithoutRunningTasks(ofDays(1));
-            commitEntryAndSettle(replica);
-        }
-        replica.advanceClockWithoutRunningTasks(ofHours(1));
-        long uncheckedMillis = replica.status().getRestorableFromMillis();
-
-        replica.clockChecked = true;
-        replica.runFor(SETTLE_TIME);
-
-        assertThat(uncheckedMillis).isEqualTo(firstMillis);
-        assertThat(replica.nowMillis() - replica.status().getRestorableFromMillis())
-                .isBetween(ofDays(2).toMillis(), ofDays(3).toMillis());
-    }
-
-    @Test
     void dailyVerificationReportsAMissingObjectUntilTheBackupIsReset() throws IOException {
         ArchivingReplica replica = startWithBackup();
         String chunk = store.keys().stream()

@@ -46,7 +46,6 @@ final class ArchivingReplica implements ScheduledTaskThread {
     boolean ioStalled;
 
     long term = 1;
-    boolean clockChecked = true;
 
     /** Whether all snapshots have the same content, so that checkpoints share their only piece. */
     boolean snapshotsAreIdentical;
@@ -107,7 +106,6 @@ final class ArchivingReplica implements ScheduledTaskThread {
                         () -> false,
                         environment,
                         () -> Instant.ofEpochMilli(nowMillis),
-                        () -> clockChecked,
                         () -> nowMillis * 1_000_000),
                 this);
         // A new leader begins with an entry of its own.

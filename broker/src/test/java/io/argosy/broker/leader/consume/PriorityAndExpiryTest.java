@@ -255,7 +255,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {false, true})
     void expiredMessageBlocksItsMessageGroupOnlyWhileItIsInFlight(boolean nackedBeforeExpiry) {
         createTopic(TopicType.FIFO);
-        consumeService.setExpiryConditions(() -> true, () -> Optional.of("the log is full"));
+        consumeService.setExpiryWriteGate(() -> Optional.of("the log is full"));
         store(0, "x", 1, 2);
         store(0, "a", 1, NO_TTL);
         Message held = receive(true).messages().get(0);
@@ -273,7 +273,7 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     @ValueSource(booleans = {false, true})
     void movesWaitInBoundedMemoryWhileTheLogIsFull(boolean thenDiscard) {
         createTopic(TopicType.NORMAL);
-        consumeService.setExpiryConditions(() -> true, () -> Optional.of("the log is full"));
+        consumeService.setExpiryWriteGate(() -> Optional.of("the log is full"));
         store(0, "x", 2500, 1);
         store(1, "a", 1, NO_TTL);
         advanceTime(1);
@@ -312,22 +312,6 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
                 .doesNotHaveDuplicates();
         assertThat(memory.accountFor(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
                 .isZero();
-    }
-
-    @Test
-    void nothingIsDiscardedUntilTheClockIsChecked() {
-        createTopic(TopicType.NORMAL);
-        setDiscard(true);
-        consumeService.setExpiryConditions(() -> false, Optional::empty);
-        store(0, "a", 1, 60);
-        loop.setClockForward(Duration.ofHours(1));
-        Sink sink = receive(true);
-        assertThat(sink.hasResponse()).isFalse();
-
-        loop.setClockForward(Duration.ofHours(-1));
-        advanceTime(1);
-
-        assertThat(bodies(sink.messages())).isEqualTo("a");
     }
 
     @Test

@@ -80,11 +80,6 @@ abstract class SubscriptionFixture
     }
 
     @Override
-    public boolean isClockChecked() {
-        throw new AssertionError("no message expires");
-    }
-
-    @Override
     public boolean discardsExpired() {
         throw new AssertionError("no message expires");
     }

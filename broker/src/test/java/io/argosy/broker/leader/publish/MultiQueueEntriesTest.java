@@ -125,8 +125,8 @@ class MultiQueueEntriesTest {
     void multiQueueRequestIsCountedAsProducerActivity() {
         PublishTopicResolver door = LeaderFixture.topicResolver(
                 leader.proposer, leader.topics, leader.autoCreate, leader.gate, leader.clock);
-        DelayedMessageAdmission delays = new DelayedMessageAdmission(
-                "g1", leader.features, leader.pendingTable, () -> true, any -> Optional.empty());
+        DelayedMessageAdmission delays =
+                new DelayedMessageAdmission("g1", leader.features, leader.pendingTable, any -> Optional.empty());
 
         publish(
                 new CompactBatchPublisher(leader.proposer, door, leader.features, delays, leader.clock),

@@ -83,7 +83,6 @@ class DelayedMessagesTest implements LeadershipView {
     private long submittedTaskCount;
     private long term = 1;
     private boolean isLeader = true;
-    private boolean clockVerified = true;
 
     private record Task(long atMillis, long sequence, Runnable run) {}
 
@@ -105,7 +104,6 @@ class DelayedMessagesTest implements LeadershipView {
                 leader.pendingReader,
                 leader.features,
                 leader.clock,
-                () -> clockVerified,
                 () -> 0,
                 timer());
         assertThat(made).isNotNull();
@@ -635,27 +633,6 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(sizes).containsExactly(1000, 1000, 500, 0);
     }
 
-    /** A replica that was started while it was cut off does not know that its clock is hours ahead. */
-    @Test
-    void newLeaderPostponesDeliveryUntilClockVerificationOrATimeout() {
-        raiseFeatureLevel();
-        sendAndGetRecallHandle("a", 10_000);
-        clockVerified = false;
-        failOver();
-        advanceTime(20_000);
-        assertThat(deliveredIds()).containsExactly("a");
-
-        sendAndGetRecallHandle("b", 10_000);
-        failOver();
-        leader.nowMillis.addAndGet(3_600_000);
-        advanceTime(1_500);
-        assertThat(deliveredIds()).containsExactly("a");
-        leader.nowMillis.addAndGet(-3_600_000);
-        clockVerified = true;
-        advanceTime(1_500);
-        assertThat(deliveredIds()).containsExactly("a");
-    }
-
     /** It does not know which of them the last one asked, and asks again. */
     @Test
     void newLeaderChecksTransactionsImmediately() {
@@ -737,8 +714,7 @@ class DelayedMessagesTest implements LeadershipView {
         DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposer,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
-                new DelayedMessageAdmission(
-                        "g1", leader.features, leader.pendingTable, () -> true, any -> Optional.empty()),
+                new DelayedMessageAdmission("g1", leader.features, leader.pendingTable, any -> Optional.empty()),
                 leader.clock);
         var request =
                 RecallMessageRequest.newBuilder().setTopic(resource("bills")).setRecallHandle(handle);

@@ -115,7 +115,6 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
                 leader.pendingReader,
                 leader.features,
                 leader.clock,
-                () -> true,
                 () -> producersActive ? ++sendCount : sendCount,
                 this);
         advanceTime(0);

@@ -340,6 +340,14 @@ public final class HistoryChecker {
         deliveryChecker.onReplicaResumed(now);
     }
 
+    /** The replicated time never decreases, so a proposal with a future time has lasting effects. */
+    public void onProposal(long clockAheadMillis) {
+        if (clockAheadMillis > SendChecker.CLOCK_SKEW_MILLIS) {
+            throw new RuleViolation(
+                    Rule.NOT_EARLY, "clock", "a leader proposes with a time that is " + clockAheadMillis + " ms ahead");
+        }
+    }
+
     public void onDisconnected(String reader) {
         addTraceLine(reader + " loses its connection", reader);
         deliveryChecker.onDisconnected(now, reader);

@@ -119,7 +119,6 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         unpinnedFeatureLevel(),
                         simulation.backup().environmentOf(this),
                         clock,
-                        clock::isComparedWithPeers,
                         this::nanoTime,
                         random::nextLong),
                 lifecycle);
@@ -154,11 +153,10 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
         runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::sendTransactionChecks);
         runAfter(0, this::compareClockWithPeers);
-        // Like GrpcPeerTransport, the peers sample the clock as soon as they connect. A late response is not
-        // simulated; see docs/operate/troubleshooting.md#a-clock-is-wrong for its effects.
-        for (Machine peer : simulation.group().machines()) {
-            peer.process().ifPresent(process -> process.runAfter(0, () -> process.sampleClock(machine)));
-        }
+    }
+
+    MajorityWallClock clock() {
+        return clock;
     }
 
     private void compareClockWithPeers() {

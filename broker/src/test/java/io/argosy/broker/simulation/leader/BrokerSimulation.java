@@ -536,6 +536,9 @@ final class BrokerSimulation {
 
     /** Called before the leader's log accepts or rejects a command. */
     void onPropose(Machine machine, ByteBuffer command) {
+        machine.process()
+                .filter(process -> process.log().isLeader())
+                .ifPresent(leader -> checker().onProposal(leader.clock().millis() - timeOfDayMillis()));
         Command.Kind kind = Command.kindOf(command);
         if (kind == Command.Kind.TRIM_LOG) {
             offsetObserver.onTrimProposed(

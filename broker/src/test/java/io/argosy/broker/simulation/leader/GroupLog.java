@@ -70,8 +70,12 @@ final class GroupLog {
         return log.isLeader() && canLead(log);
     }
 
+    /** GrpcPeerTransportTest checks that a replica requests no votes before its clock is confirmed. */
     private boolean canLead(ReplicaLog log) {
-        return log.isAlive() && !log.machine().isPaused() && reachesMajority(log.machine());
+        return log.isAlive()
+                && log.machine().process().orElseThrow().clock().isConfirmed()
+                && !log.machine().isPaused()
+                && reachesMajority(log.machine());
     }
 
     boolean reachesMajority(Machine machine) {

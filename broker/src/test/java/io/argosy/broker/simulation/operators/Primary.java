@@ -121,7 +121,6 @@ final class Primary implements ScheduledTaskThread {
                         () -> false,
                         environment,
                         () -> Instant.ofEpochMilli(site.medianClockMillis()),
-                        () -> true,
                         simulation::nanos),
                 this);
         // A new leader begins with an entry of its own.
