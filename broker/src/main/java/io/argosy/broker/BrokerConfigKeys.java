@@ -175,7 +175,7 @@ final class BrokerConfigKeys {
             "raft.uncommittedBytes",
             ConfigValueType.bytes(MIB, 8 * GIB),
             DEFAULT_REPLICATION_LIMITS.uncommittedBytesMax(),
-            "Maximum size of uncommitted log entries. Above it, sends are rejected with a retryable error");
+            "Maximum size of uncommitted log entries. Above it, Kafka sends wait, and other sends are rejected with a retryable error");
     static final ConfigKey<Long> TAIL_CACHE = ConfigKey.of(
             "raft.tailCacheBytes",
             ConfigValueType.bytes(MIB, 64 * GIB),

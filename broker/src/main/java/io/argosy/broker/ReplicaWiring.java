@@ -173,6 +173,7 @@ final class ReplicaWiring {
                         context.nanoClock,
                         () -> ThreadLocalRandom.current().nextLong()),
                 lifecycle);
+        leader.proposer().window().setBytesMax(context.raftConfig.limits().uncommittedBytesMax());
         leader.clients().setPushConsumerDisconnectTimeout(config.disconnectTimeout());
         return leader;
     }

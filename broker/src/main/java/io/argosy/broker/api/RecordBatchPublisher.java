@@ -15,8 +15,14 @@ public interface RecordBatchPublisher {
     /** @param minOffset the offset of the queue's oldest retained message */
     record Result(RecordBatchOutcome outcome, long minOffset) {}
 
-    /** Validates and proposes batches on the calling thread, so they enter the log in call order. Not thread-safe. */
+    /**
+     * Validates batches on the calling thread. They enter the log in call order, and wait while it is overloaded. A batch
+     * whose completion is cancelled by then is rejected. Not thread-safe.
+     */
     interface Writer {
+        /** Returns whether the topic rejects all batches for a temporary reason, such as a full log. */
+        boolean isBlocked(String topic);
+
         /**
          * Publishes one batch. A small batch may be buffered until {@link #flush}, so that it can share a log entry.
          *
@@ -30,6 +36,9 @@ public interface RecordBatchPublisher {
 
         /** Publishes the buffered batches. Must be called after the last batch. */
         void flush();
+
+        /** Runs the action, on any thread, once no flushed batch waits for the log any more. It must not block. */
+        void whenProposed(Runnable action);
 
         /** Returns how many bytes the validation has decompressed so far, including those of rejected batches. */
         long decompressedBytes();

@@ -12,6 +12,7 @@ import io.argosy.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -20,10 +21,14 @@ import java.util.function.Function;
  * the reason why the command was not applied.
  */
 public record CommandProposer(
-        RaftNode raft, CommandProposer.Results results, BackupFence fence, ProposalTracker proposals) {
+        RaftNode raft,
+        CommandProposer.Results results,
+        BackupFence fence,
+        ProposalTracker proposals,
+        ProposalWindow window) {
 
     public CommandProposer(RaftNode raft, Results results, BackupFence fence) {
-        this(raft, results, fence, new ProposalTracker());
+        this(raft, results, fence, new ProposalTracker(), new ProposalWindow());
     }
 
     /** Creates a proposer without a {@link BackupFence}, which accepts commands even during a standby takeover. */
@@ -132,7 +137,46 @@ public record CommandProposer(
      * @param type the result type of the command
      */
     public <R> void propose(ByteBuffer payload, Class<R> type, Consumer<Outcome<R>> listener) {
+        int bytes = LogEntry.HEADER_BYTES + payload.remaining();
+        if (window.tryEnter(bytes)) {
+            submit(payload, LogEntry.crcOf(payload), type, outcome -> {
+                window.leave(bytes, false);
+                listener.accept(outcome);
+            });
+        } else {
+            listener.accept(new Outcome.Busy<>("too many bytes are not committed yet"));
+        }
+    }
+
+    /**
+     * Like {@link #propose}, but while too many entries are uncommitted, the command waits behind those of earlier calls.
+     * The caller must limit its waiting commands with {@link #afterOrderedProposals}.
+     *
+     * @param isAbandoned checked after the wait; if it is true, the command is dropped with the outcome {@code Busy}
+     */
+    public <R> void proposeInOrder(
+            ByteBuffer payload, Class<R> type, BooleanSupplier isAbandoned, Consumer<Outcome<R>> listener) {
+        int bytes = LogEntry.HEADER_BYTES + payload.remaining();
         int crc = LogEntry.crcOf(payload);
+        Consumer<Outcome<R>> leaving = outcome -> {
+            window.leave(bytes, true);
+            listener.accept(outcome);
+        };
+        window.enterInOrder(bytes, () -> {
+            if (isAbandoned.getAsBoolean()) {
+                leaving.accept(new Outcome.Busy<>("the client gave up while the request waited for the log"));
+            } else {
+                submit(payload, crc, type, leaving);
+            }
+        });
+    }
+
+    /** Runs the action, on any thread, once no earlier command of {@link #proposeInOrder} waits. It must not block. */
+    public void afterOrderedProposals(Runnable action) {
+        window.enterInOrder(0, action);
+    }
+
+    private <R> void submit(ByteBuffer payload, int crc, Class<R> type, Consumer<Outcome<R>> listener) {
         boolean exempt = BackupFence.isExempt(Command.kindOf(payload));
         if (fence.admitProposal()) {
             raft.propose(payload, crc, proposals.track(result -> {

@@ -43,8 +43,6 @@ public record RecordBatchProposer(
         InstantSource clock,
         LongSupplier randomLongs)
         implements RecordBatchPublisher {
-    private static final long DECOMPRESSED_REQUEST_BYTES_MAX = 64 << 20;
-
     @Override
     public Writer openWriter(Caller caller) {
         return new RequestWriter(caller);
@@ -69,19 +67,31 @@ public record RecordBatchProposer(
         RequestWriter(Caller caller) {
             this.caller = caller;
             this.userHash = PublishRecords.hashOfUser(caller.identity().user());
-            this.validator = new RecordBatchValidator(
-                    REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis, DECOMPRESSED_REQUEST_BYTES_MAX);
+            this.validator = new RecordBatchValidator(REQUEST_BYTES_MAX, BODY_BYTES_MAX, timestampMillis);
+        }
+
+        private Outcome<TopicView> select(String name) {
+            if (topic.isEmpty() || !topicName.equals(name)) {
+                flush();
+                topicName = name;
+                topic = Optional.of(resolve(caller, name));
+            }
+            return topic.get();
+        }
+
+        @Override
+        public boolean isBlocked(String name) {
+            return select(name)
+                    .error()
+                    .filter(error -> error.retriableIfFenced().code() == ErrorCode.TOO_MANY_REQUESTS)
+                    .isPresent();
         }
 
         @Override
         public void publish(QueueName queue, ByteBuffer batch, Completion<Result> completion) {
-            if (topic.isEmpty() || !topicName.equals(queue.topic())) {
-                flush();
-                topicName = queue.topic();
-                topic = Optional.of(resolve(caller, topicName));
-            }
-            if (!(topic.get() instanceof Outcome.Done<TopicView> found)) {
-                topic.get().failRequest(completion);
+            Outcome<TopicView> selected = select(queue.topic());
+            if (!(selected instanceof Outcome.Done<TopicView> found)) {
+                selected.failRequest(completion);
             } else if (found.result().hasQueue(queue.queueId())) {
                 add(found.result().topicId(), batch, new Waiter(queue.queueId(), completion));
             } else {
@@ -128,6 +138,11 @@ public record RecordBatchProposer(
         }
 
         @Override
+        public void whenProposed(Runnable action) {
+            proposer.afterOrderedProposals(action);
+        }
+
+        @Override
         public long decompressedBytes() {
             return validator.decompressedBytes();
         }
@@ -162,9 +177,10 @@ public record RecordBatchProposer(
                         }
                     }
                 });
-        proposer.propose(
+        proposer.proposeInOrder(
                 payload,
                 Outcomes.class,
+                () -> waiters.get(0).completion.isCancelled(),
                 outcome -> respond.accept(outcome.then(applied -> {
                     List<Result> results = new ArrayList<>(waiters.size());
                     for (int i = 0; i < waiters.size(); i++) {
@@ -181,7 +197,6 @@ public record RecordBatchProposer(
             case INVALID -> ErrorCode.BAD_REQUEST;
             case TOO_LARGE -> ErrorCode.PAYLOAD_TOO_LARGE;
             case TIMESTAMP -> ErrorCode.ILLEGAL_DELIVERY_TIME;
-            case REQUEST_LIMIT -> ErrorCode.TOO_MANY_REQUESTS;
         };
     }
 }

@@ -12,13 +12,16 @@ final class IncomingFrame {
 
     final KafkaHandlerTable.Entry<?, ?> entry;
     final MemoryShares memory;
-    final long startNanos;
+    private final long startNanos;
     private final int size;
     private final ByteBudget budget;
     private Optional<ByteBudget.PendingReservation> waiting = Optional.empty();
     private volatile boolean reserved;
     private byte @Nullable [] bytes;
     private int filled;
+    private boolean awaitsMemory;
+    private long waitStartNanos;
+    private long memoryWaitNanos;
 
     IncomingFrame(KafkaHandlerTable.Entry<?, ?> entry, int size, MemoryShares memory, long startNanos) {
         this.entry = entry;
@@ -30,34 +33,47 @@ final class IncomingFrame {
 
     /**
      * Reserves the memory, or starts to wait for it. A small frame does so only when it is complete, so that stalled
-     * senders cannot take the memory that is set aside for small requests.
-     *
-     * @return false if too many requests already wait
+     * senders cannot take the memory that is set aside for small requests. If the queue of waiting requests is full, the
+     * next call tries again.
      */
-    boolean reserve(ByteBuf input, Runnable onGranted) {
+    void reserve(ByteBuf input, long nowNanos, Runnable onGranted) {
         boolean small = reservationBytes() <= ByteBudget.SMALL_RESERVATION_BYTES_MAX;
         if (reserved || waiting.isPresent() || (small && input.readableBytes() < size)) {
-            return true;
+            return;
         }
         reserved = budget.tryReserve(reservationBytes());
         if (!reserved) {
+            waitStartNanos = awaitsMemory ? waitStartNanos : nowNanos;
+            awaitsMemory = true;
             waiting = budget.reserveAsync(reservationBytes(), () -> {
                 reserved = true;
                 onGranted.run();
             });
         }
-        return reserved || waiting.isPresent();
     }
 
     /** Returns whether the last {@link #read} lacked memory rather than input. */
     boolean awaitsMemory() {
-        return waiting.isPresent() && bytes == null;
+        return awaitsMemory;
+    }
+
+    long memoryWaitNanos() {
+        return memoryWaitNanos;
+    }
+
+    /** Returns how long the broker has waited for the client to send the frame. */
+    long sendingNanos(long nowNanos) {
+        return (awaitsMemory ? waitStartNanos : nowNanos) - startNanos - memoryWaitNanos;
     }
 
     /** Takes the frame's bytes from the input, and returns them once they are complete. */
-    byte @Nullable [] read(ByteBuf input) {
+    byte @Nullable [] read(ByteBuf input, long nowNanos) {
         if (!reserved) {
             return null;
+        }
+        if (awaitsMemory) {
+            awaitsMemory = false;
+            memoryWaitNanos = nowNanos - waitStartNanos;
         }
         if (bytes == null) {
             bytes = new byte[size];

@@ -40,6 +40,7 @@ final class KafkaCall<R> {
 
     final KafkaApi<?, R> api;
     final KafkaConnection owner;
+    final long memoryWaitNanos;
     private final KafkaProtocol protocol;
     private final int version;
     private final int correlationId;
@@ -70,7 +71,7 @@ final class KafkaCall<R> {
             KafkaConnection owner,
             KafkaApi<?, R> api,
             RequestDecoder.Decoded<?> request,
-            MemoryShares memory,
+            IncomingFrame frame,
             Runnable releaseRequest) {
         this.owner = owner;
         this.protocol = owner.protocol;
@@ -78,7 +79,8 @@ final class KafkaCall<R> {
         this.version = request.version();
         this.correlationId = request.correlationId();
         this.clientId = request.clientId();
-        this.memory = memory;
+        this.memory = frame.memory;
+        this.memoryWaitNanos = frame.memoryWaitNanos();
         this.releaseRequest = releaseRequest;
         this.startNanos = protocol.timers.nanoTime();
         String address = owner.client.address();
@@ -128,18 +130,26 @@ final class KafkaCall<R> {
         return type.cast(owner.handlerStates.computeIfAbsent(type, absent -> factory.get()));
     }
 
+    /** Keeps the request's memory reserved, even if the client disconnects, until the returned action first runs. */
+    Runnable holdRequest() {
+        var held = new AtomicBoolean(requestHolders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0);
+        return () -> {
+            if (held.getAndSet(false)) {
+                releaseRequest();
+            }
+        };
+    }
+
     /** Runs a task on a worker thread. It runs even if the client disconnects, as producers with {@code acks=0} do. */
     void execute(Runnable task) {
-        boolean held = tryHoldRequest();
+        Runnable release = holdRequest();
         protocol.workers.execute(() -> {
             try {
                 task.run();
             } catch (RuntimeException e) {
                 fail(e);
             } finally {
-                if (held) {
-                    releaseRequest();
-                }
+                release.run();
             }
         });
     }
@@ -150,12 +160,10 @@ final class KafkaCall<R> {
             execute(task);
             return;
         }
-        boolean held = tryHoldRequest();
+        Runnable release = holdRequest();
         protocol.timers.schedule(delayNanos, () -> {
             execute(task);
-            if (held) {
-                releaseRequest();
-            }
+            release.run();
         });
     }
 
@@ -270,12 +278,10 @@ final class KafkaCall<R> {
 
     /** Like {@link #execute}, once the future has completed or failed. */
     void executeWhenDone(CompletableFuture<?> result, Runnable task) {
-        boolean held = tryHoldRequest();
+        Runnable release = holdRequest();
         var unused = result.whenComplete((value, failure) -> {
             execute(task);
-            if (held) {
-                releaseRequest();
-            }
+            release.run();
         });
     }
 
@@ -406,10 +412,6 @@ final class KafkaCall<R> {
 
     void releaseResponse() {
         responseBudget().release(responseBytes);
-    }
-
-    private boolean tryHoldRequest() {
-        return requestHolders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
     private void releaseRequest() {

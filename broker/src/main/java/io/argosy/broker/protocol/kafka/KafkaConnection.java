@@ -46,7 +46,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     /** The size, the API key and the version. */
     private static final int PREFIX_BYTES = 8;
 
-    /** The time for sending one request, including its wait for memory, and for reading one response. */
+    /** The time for sending one request, without its wait for memory, and for reading one response. */
     private static final long FRAME_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** As in Kafka. The Java client closes its idle connections a minute earlier. */
@@ -71,6 +71,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private volatile @Nullable ChannelHandlerContext context;
     private volatile boolean busy;
     private volatile boolean closing;
+    private volatile boolean inputEnded;
 
     // These fields are used on the connection's thread.
     String softwareName = "";
@@ -80,7 +81,6 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private @Nullable IncomingFrame incoming;
     private AccessTable permissions = AccessTable.NONE;
     private boolean inputBegan;
-    private boolean inputEnded;
     private boolean drainStarted;
     private boolean closed;
     private int unwrittenResponses;
@@ -153,6 +153,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     /** Starts no further request, and closes the connection after the open ones. Any thread may call this. */
     void stopRequests() {
         closing = true;
+    }
+
+    /** Returns whether the client has closed its side of the connection. Any thread may call this. */
+    boolean hasInputEnded() {
+        return inputEnded;
     }
 
     private void advance() {
@@ -242,11 +247,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         if (frame == null) {
             return Step.BLOCKED;
         }
-        if (!frame.reserve(input, this::wake)) {
-            reject(CloseCause.MEMORY_FULL, "too many requests wait for memory");
-            return Step.BLOCKED;
-        }
-        byte[] bytes = frame.read(input);
+        long now = protocol.timers.nanoTime();
+        frame.reserve(input, now, this::wake);
+        byte[] bytes = frame.read(input, now);
         if (bytes == null) {
             return frame.awaitsMemory() ? Step.BLOCKED : Step.NEEDS_INPUT;
         }
@@ -322,7 +325,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             frame.release();
         }
         int heldBytes = extraBytes + (keepsFrame ? frame.reservationBytes() : 0);
-        KafkaCall<R> call = new KafkaCall<>(this, entry.api(), request, frame.memory, () -> budget.release(heldBytes));
+        KafkaCall<R> call = new KafkaCall<>(this, entry.api(), request, frame, () -> budget.release(heldBytes));
         calls.add(call);
         requestCount.incrementAndGet();
         try {
@@ -359,10 +362,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
 
     private void checkTimeouts() {
         long now = protocol.timers.nanoTime();
-        if (incoming != null && now - incoming.startNanos >= FRAME_TIMEOUT_NANOS) {
-            reject(
-                    incoming.awaitsMemory() ? CloseCause.MEMORY_FULL : CloseCause.SLOW_CLIENT,
-                    "a request could not be read within 30 s");
+        if (incoming != null && incoming.sendingNanos(now) >= FRAME_TIMEOUT_NANOS) {
+            reject(CloseCause.SLOW_CLIENT, "a request could not be read within 30 s");
         } else if (unwrittenResponses > 0 && now - progressNanos >= FRAME_TIMEOUT_NANOS) {
             reject(CloseCause.SLOW_CLIENT, "the client did not read a response within 30 s");
             closeNow();

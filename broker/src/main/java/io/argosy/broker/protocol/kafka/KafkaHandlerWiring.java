@@ -10,6 +10,7 @@ import io.argosy.server.listener.NonGrpcProtocol;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.security.SecureRandom;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
@@ -17,6 +18,9 @@ import java.util.function.Supplier;
 
 /** Assembles the Kafka protocol. */
 public final class KafkaHandlerWiring {
+    /** A thread that decompresses a batch of the maximum size needs a quarter of this. */
+    private static final long HEAP_BYTES_PER_VALIDATOR = 128 << 20;
+
     private KafkaHandlerWiring() {}
 
     /**
@@ -31,17 +35,17 @@ public final class KafkaHandlerWiring {
             boolean localAdmin,
             BooleanSupplier isCaughtUp,
             ComponentLifecycle lifecycle) {
-        // The request memory bounds the queue, because every task holds the memory of its request.
-        ThreadPoolExecutor workers =
-                DaemonThreads.pool("kafka-worker-" + services.self(), 2, 60, new LinkedBlockingQueue<>());
-        workers.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
-        lifecycle.onStop("Kafka workers", workers::shutdown);
+        Executor workers = startPool("kafka-worker-" + services.self(), 2, lifecycle);
+        Runtime runtime = Runtime.getRuntime();
+        int validatorCount =
+                (int) Math.min(runtime.availableProcessors(), runtime.maxMemory() / HEAP_BYTES_PER_VALIDATOR);
+        Executor validators = startPool("kafka-validator-" + services.self(), Math.max(2, validatorCount), lifecycle);
         var access = new AdminAccess(
                 services.authorizer(),
                 () -> admin.get().topicDefaults().autoCreate().enabled(),
                 localAdmin);
-        KafkaHandlerTable handlers =
-                handlers(services.api(), services.metadata(), services.leadership(), services.timers(), access);
+        KafkaHandlerTable handlers = handlers(
+                services.api(), services.metadata(), services.leadership(), services.timers(), validators, access);
         new AdminHandlerWiring(handlers, services, admin, access).register();
         var startupRejection = KafkaAdmission.startupRejection(services.leadership(), isCaughtUp);
         return new KafkaProtocol(
@@ -56,11 +60,20 @@ public final class KafkaHandlerWiring {
                 services.metrics());
     }
 
+    /** The request memory bounds the queue, because every task holds the memory of its request. */
+    private static Executor startPool(String name, int size, ComponentLifecycle lifecycle) {
+        ThreadPoolExecutor pool = DaemonThreads.pool(name, size, 60, new LinkedBlockingQueue<>());
+        pool.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+        lifecycle.onStop(name, pool::shutdown);
+        return pool;
+    }
+
     static KafkaHandlerTable handlers(
             MessagingApi api,
             ClusterMetadataApi cluster,
             LeadershipView leadership,
             MonotonicScheduler timers,
+            Executor validators,
             AuthorizedOperations operations) {
         KafkaHandlerTable handlers = new KafkaHandlerTable();
         SaslHandler sasl = new SaslHandler();
@@ -87,7 +100,8 @@ public final class KafkaHandlerWiring {
         handlers.add(
                 Produce.API,
                 PinningHandler.forProduce(
-                        cluster, new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers)));
+                        cluster,
+                        new ProduceHandler(api.recordBatchPublisher(), cluster, leadership, timers, validators)));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new SecureRandom()));
         return handlers;
     }

@@ -19,15 +19,20 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves Produce requests. A connection's next request starts once all batches of this one are proposed, so batches enter
  * the log in the order in which they were sent, and wait for their commit together. Every value of {@code acks} is stored
  * like {@code acks=all}.
+ *
+ * <p>A request waits where other protocols reject it, because a rejection would let the next request overtake it, and would
+ * lose records with {@code acks=0} (ADR 77). It is published in steps, between which other connections have their turn.
  */
 final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Response> {
     private static final int RECORD_BATCH_VERSION_MIN = 3;
@@ -41,6 +46,19 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     /** A response frees the request's memory, so a shorter timeout would let a client evade all back-pressure. */
     private static final int TIMEOUT_MILLIS_MIN = 1000;
 
+    /** A step ends with the batch that reaches this size after decompression. */
+    private static final int STEP_BYTES = 4 << 20;
+
+    /** A blocked topic can stay so for hours, and the connection's other topics wait with it. */
+    private static final long BLOCKED_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long BLOCKED_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** The requests that wait for blocked topics may hold a quarter of the request memory. */
+    private static final int BLOCKED_MEMORY_DIVISOR = 4;
+
+    private final AtomicLong blockedBytes = new AtomicLong();
+    private final RoundRobinExecutor validators;
     private final RecordBatchPublisher publisher;
     private final ClusterMetadataApi metadata;
     private final LeadershipView leadership;
@@ -52,7 +70,9 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             RecordBatchPublisher publisher,
             ClusterMetadataApi metadata,
             LeadershipView leadership,
-            MonotonicScheduler timers) {
+            MonotonicScheduler timers,
+            Executor validators) {
+        this.validators = new RoundRobinExecutor(validators);
         this.publisher = publisher;
         this.metadata = metadata;
         this.leadership = leadership;
@@ -62,12 +82,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
 
     @Override
     public void handle(Produce.Request request, KafkaCall<Produce.Response> call) {
-        Operation operation = new Operation(request, call);
-        if (operation.hasCompressedBatch) {
-            call.execute(operation::publishWithinDecompressionRate);
-        } else {
-            operation.publish();
-        }
+        new Operation(request, call).start();
     }
 
     /** One request. The thread that ends its last partition responds. */
@@ -75,16 +90,24 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
         private final Produce.Request request;
         private final KafkaCall<Produce.Response> call;
         private final String user;
+        private final RejectedTopics rejectedTopics;
+        private final Runnable releaseRequest;
+
+        /** When the request began to wait in the broker. */
+        private final long arrivalNanos;
+
         private final List<Partition> partitions = new ArrayList<>();
         private final AtomicInteger errorCount = new AtomicInteger();
 
-        /** The partitions without a result, plus one until {@link #publish} ends. */
+        /** The partitions without a result, plus one until all batches are proposed. */
         private final AtomicInteger unfinished;
 
         private boolean hasCompressedBatch;
         private long batchBytes;
         private long recordCount;
         private int throttleMillis;
+        private int publishedCount;
+        private volatile boolean needsDisconnect;
         private volatile boolean redirects;
         private volatile MonotonicScheduler.Handle timeout = () -> {};
 
@@ -106,20 +129,16 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 }
             }
             this.unfinished = new AtomicInteger(partitions.size() + 1);
+            this.rejectedTopics = call.connectionState(RejectedTopics.class, RejectedTopics::new);
+            this.arrivalNanos = timers.nanoTime() - call.memoryWaitNanos;
+            this.releaseRequest = call.holdRequest();
         }
 
-        /** Waits, because a rejection would let the next request overtake this one, and would lose records with acks=0. */
-        void publishWithinDecompressionRate() {
-            long delayNanos = decompressionLimiter.delayNanos(user, call.connection());
-            if (delayNanos == 0) {
-                publish();
-            } else {
-                // Another connection of the user can exceed the rate again meanwhile.
-                call.executeAfter(delayNanos, this::publishWithinDecompressionRate);
-            }
+        void start() {
+            runStep(this::admit);
         }
 
-        void publish() {
+        private void admit() {
             if (call.version() < RECORD_BATCH_VERSION_MIN) {
                 failAll(
                         KafkaError.UNSUPPORTED_VERSION,
@@ -133,49 +152,146 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         "transactions are not supported; remove transactional.id");
             } else if (leadership.view().isLeader()) {
                 throttleMillis = call.charge(TrafficDirection.IN, recordCount, batchBytes);
-                propose();
-                startTimeout();
+                pinTopics();
+                if (hasCompressedBatch) {
+                    scheduleStep();
+                } else {
+                    publishStep();
+                }
+                return;
             } else {
                 partitions.forEach(Partition::notLeader);
             }
-            finishOne();
-            call.startNext();
+            endPublishing();
         }
 
         private void failAll(KafkaError error, String reason) {
             partitions.forEach(partition -> partition.end(error, reason));
         }
 
-        private void propose() {
-            RecordBatchPublisher.Writer writer = publisher.openWriter(call.context());
-            Iterator<Partition> rest = partitions.iterator();
+        private void pinTopics() {
+            int first = 0;
             for (Produce.RequestTopic topic : request.topicData()) {
-                Optional<BrokerError> pinError = metadata.ensurePinned(call.context(), topic.name());
-                for (int i = 0; i < topic.partitionData().size(); i++) {
-                    Partition partition = rest.next();
-                    if (pinError.isPresent()) {
-                        partition.reject(pinError.get());
-                    } else if (call.version() < ZSTD_VERSION_MIN
-                            && partition.header != null
-                            && partition.header.hasCodec(RecordCodec.ZSTD)) {
-                        partition.end(
-                                KafkaError.UNSUPPORTED_COMPRESSION_TYPE,
-                                "Zstandard needs a client for Kafka 2.1 or later");
-                    } else {
-                        writer.publish(partition.queue, partition.bytes, partition);
-                    }
-                }
+                List<Partition> ofTopic =
+                        partitions.subList(first, first + topic.partitionData().size());
+                metadata.ensurePinned(call.context(), topic.name())
+                        .ifPresent(error -> ofTopic.forEach(partition -> partition.end(errorOf(error), error.text())));
+                first += ofTopic.size();
+            }
+        }
+
+        private void scheduleStep() {
+            validators.execute(user, () -> runStep(this::publishStep));
+        }
+
+        /** The thread can be the applier, which an exception would stop. */
+        private void runStep(Runnable step) {
+            try {
+                step.run();
+            } catch (RuntimeException e) {
+                releaseRequest.run();
+                call.fail(e);
+            }
+        }
+
+        private void publishStep() {
+            if (isAbandoned()) {
+                BrokerError dropped = BrokerError.retryLater("the client gave up while the request waited");
+                partitions.subList(publishedCount, partitions.size()).forEach(partition -> partition.reject(dropped));
+                endPublishing();
+                return;
+            }
+            long delayNanos = hasCompressedBatch ? decompressionLimiter.delayNanos(user, call.connection()) : 0;
+            if (delayNanos > 0) {
+                timers.schedule(delayNanos, this::scheduleStep);
+                return;
+            }
+            RecordBatchPublisher.Writer writer = publisher.openWriter(call.context());
+            long stepBytes = 0;
+            while (publishedCount < partitions.size()
+                    && writer.decompressedBytes() < STEP_BYTES
+                    && tryPublish(writer, partitions.get(publishedCount))) {
+                stepBytes += partitions.get(publishedCount++).bytes.remaining();
             }
             writer.flush();
             decompressionLimiter.recordDecompressedBytes(
-                    user, call.connection(), batchBytes, writer.decompressedBytes());
+                    user, call.connection(), stepBytes, writer.decompressedBytes());
+            Runnable next = publishedCount == partitions.size()
+                    ? this::endPublishing
+                    : writer.decompressedBytes() < STEP_BYTES ? this::awaitBlockedTopic : this::scheduleStep;
+            writer.whenProposed(() -> runStep(next));
         }
 
-        /** As in Kafka, the timeout limits only the wait for replication that {@code acks=all} requests. */
+        /** Returns false if the batch must wait for its topic. Sequence numbers keep a batch in order without waiting. */
+        private boolean tryPublish(RecordBatchPublisher.Writer writer, Partition partition) {
+            String topic = partition.queue.topic();
+            if (call.version() < ZSTD_VERSION_MIN
+                    && partition.header != null
+                    && partition.header.hasCodec(RecordCodec.ZSTD)) {
+                partition.end(
+                        KafkaError.UNSUPPORTED_COMPRESSION_TYPE, "Zstandard needs a client for Kafka 2.1 or later");
+            } else if (!partition.ended.get() && !partition.isIdempotent()) {
+                if (writer.isBlocked(topic)) {
+                    if (mayAwaitBlockedTopic()) {
+                        return false;
+                    }
+                } else if (request.acks() == 0) {
+                    rejectedTopics.remove(topic);
+                } else if (rejectedTopics.contains(topic)) {
+                    // On a new connection, the client begins with its oldest batch.
+                    call.owner.stopRequests();
+                    partition.end(
+                            KafkaError.NOT_ENOUGH_REPLICAS,
+                            "an earlier batch was rejected; the connection closes to keep the order");
+                }
+            }
+            if (!partition.ended.get()) {
+                writer.publish(partition.queue, partition.bytes, partition);
+            }
+            return true;
+        }
+
+        private boolean mayAwaitBlockedTopic() {
+            return rejectedTopics.isEmpty()
+                    && timers.nanoTime() - arrivalNanos < Math.min(BLOCKED_WAIT_NANOS_MAX, timeoutNanos() / 2)
+                    && blockedBytes.get()
+                            < call.connection().limits().requestBudget().capacityBytes() / BLOCKED_MEMORY_DIVISOR;
+        }
+
+        private void awaitBlockedTopic() {
+            blockedBytes.addAndGet(batchBytes);
+            timers.schedule(BLOCKED_POLL_NANOS, () -> {
+                blockedBytes.addAndGet(-batchBytes);
+                scheduleStep();
+            });
+        }
+
+        private void endPublishing() {
+            releaseRequest.run();
+            startTimeout();
+            finishOne();
+            call.startNext();
+        }
+
+        /** Returns whether the client will retry the request or report its failure, whatever the broker does. */
+        private boolean isAbandoned() {
+            return request.acks() != 0
+                    && (call.isCancelled()
+                            || call.owner.hasInputEnded()
+                            || timers.nanoTime() - arrivalNanos >= timeoutNanos());
+        }
+
+        private long timeoutNanos() {
+            return request.acks() == 0 || request.timeoutMs() <= 0
+                    ? Long.MAX_VALUE
+                    : TimeUnit.MILLISECONDS.toNanos(Math.max(TIMEOUT_MILLIS_MIN, request.timeoutMs()));
+        }
+
+        /** As in Kafka, only {@code acks=all} limits the wait for replication. */
         private void startTimeout() {
             if (request.acks() == ACKS_ALL && request.timeoutMs() > 0) {
                 timeout = timers.schedule(
-                        TimeUnit.MILLISECONDS.toNanos(Math.max(TIMEOUT_MILLIS_MIN, request.timeoutMs())),
+                        timeoutNanos(),
                         () -> failAll(
                                 KafkaError.REQUEST_TIMED_OUT,
                                 "the request timed out, and the batch may still be stored"));
@@ -189,7 +305,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             timeout.cancel();
             if (request.acks() != 0) {
                 call.respond(response());
-            } else if (errorCount.get() == 0) {
+            } else if (!needsDisconnect) {
                 call.endWithoutResponse();
             } else {
                 call.closeConnection("a batch was rejected, and a producer with acks=0 reads no response");
@@ -233,6 +349,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 this.header = RecordBatch.isComplete(bytes) ? RecordBatch.of(bytes) : null;
             }
 
+            boolean isIdempotent() {
+                return header != null && header.isIdempotent();
+            }
+
             @Override
             public void complete(Result result) {
                 baseOffset = result.outcome().baseOffset();
@@ -268,7 +388,13 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
 
             @Override
             public void reject(BrokerError rejection) {
-                end(errorOf(rejection), rejection.text());
+                KafkaError result = errorOf(rejection);
+                // The requests behind a dropped one must not overtake its retry.
+                if (result == KafkaError.NOT_ENOUGH_REPLICAS
+                        && (isAbandoned() || (!isIdempotent() && !rejectedTopics.add(queue.topic())))) {
+                    call.owner.stopRequests();
+                }
+                end(result, rejection.text());
             }
 
             @Override
@@ -285,7 +411,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
 
             @Override
             public boolean isCancelled() {
-                return call.isCancelled();
+                return isAbandoned();
             }
 
             @Override
@@ -298,6 +424,12 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     return;
                 }
                 error = header != null && header.isIdempotent() ? gaps.errorFor(user, queue, header, result) : result;
+                // A disconnect makes a producer with acks=0 refresh its metadata, but loses its requests in flight.
+                if (error != KafkaError.NONE
+                        && error != KafkaError.NOT_ENOUGH_REPLICAS
+                        && error != KafkaError.MESSAGE_TOO_LARGE) {
+                    needsDisconnect = true;
+                }
                 if (error != KafkaError.NONE && errorCount.incrementAndGet() <= ERROR_TEXTS_MAX) {
                     errorText = reason;
                     call.rejected(error, "partition " + queue.queueId() + " of " + queue.topic() + ": " + reason);

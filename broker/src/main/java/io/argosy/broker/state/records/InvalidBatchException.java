@@ -11,9 +11,7 @@ public final class InvalidBatchException extends RuntimeException {
         /** The producer built a batch that is malformed or not supported. */
         INVALID,
         TOO_LARGE,
-        TIMESTAMP,
-        /** The request as a whole decompresses to too many bytes. The batch may fit a later request. */
-        REQUEST_LIMIT
+        TIMESTAMP
     }
 
     private final Problem problem;

@@ -23,17 +23,14 @@ public final class RecordBatchValidator {
     private final int batchBytesMax;
     private final int valueBytesMax;
     private final long nowMillis;
-    private final long decompressedBytesMax;
     private final DecompressionBuffer buffer = new DecompressionBuffer();
     private long decompressedBytes;
     private boolean lastBatchHasKeys;
 
-    /** @param decompressedBytesMax the limit for all batches together */
-    public RecordBatchValidator(int batchBytesMax, int valueBytesMax, long nowMillis, long decompressedBytesMax) {
+    public RecordBatchValidator(int batchBytesMax, int valueBytesMax, long nowMillis) {
         this.batchBytesMax = batchBytesMax;
         this.valueBytesMax = valueBytesMax;
         this.nowMillis = nowMillis;
-        this.decompressedBytesMax = decompressedBytesMax;
     }
 
     /** Returns how many bytes were decompressed so far, including those of invalid batches. */
@@ -115,29 +112,17 @@ public final class RecordBatchValidator {
         if (batch.codec() == RecordCodec.NONE) {
             return batch.cursor(buffer);
         }
-        long bytesLeft = decompressedBytesMax - decompressedBytes;
-        if (bytesLeft <= 0) {
-            throw requestLimitExceeded();
-        }
-        buffer.reset((int) Math.min(bytesLeft, RecordBatch.DECOMPRESSED_BYTES_MAX));
+        buffer.reset(RecordBatch.DECOMPRESSED_BYTES_MAX);
         try {
             return batch.cursor(buffer);
         } catch (InvalidBatchException e) {
             if (e.problem() != Problem.TOO_LARGE) {
                 decompressedBytes += FAILED_BLOCK_BYTES;
-            } else if (bytesLeft < RecordBatch.DECOMPRESSED_BYTES_MAX) {
-                throw requestLimitExceeded();
             }
             throw e;
         } finally {
             decompressedBytes += buffer.size();
         }
-    }
-
-    private InvalidBatchException requestLimitExceeded() {
-        return new InvalidBatchException(
-                Problem.REQUEST_LIMIT,
-                "this request may decompress to at most " + decompressedBytesMax + " bytes; send the batch again");
     }
 
     private static void requireAtMost(int limit, int actual, String unit) {

@@ -36,7 +36,7 @@ public final class EmbeddedKafkaPort {
 
     public EmbeddedKafkaPort(LeaderWiring leader, Executor workers, MonotonicScheduler timers) {
         var handlers = KafkaHandlerWiring.handlers(
-                leader.api(), new NoMetadata(), leader.leadership(), timers, (call, resource, name) -> 0);
+                leader.api(), new NoMetadata(), leader.leadership(), timers, workers, (call, resource, name) -> 0);
         protocol = new KafkaProtocol(
                 handlers,
                 Optional::empty,

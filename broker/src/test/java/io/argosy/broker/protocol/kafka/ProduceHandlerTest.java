@@ -83,7 +83,7 @@ class ProduceHandlerTest {
         leader.commit(new CreateTopic(1, "t", 8, Duration.ofDays(30)));
         FakeCluster cluster = new FakeCluster();
         KafkaHandlerTable handlers = new KafkaHandlerTable();
-        handlers.add(Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers));
+        handlers.add(Produce.API, new ProduceHandler(leader.recordBatchPublisher(), cluster, cluster, timers, workers));
         handlers.add(InitProducerId.API, new InitProducerIdHandler(new Random(1)));
         var sasl = new SaslHandler();
         handlers.add(SaslHandshake.API, sasl::handshake);
@@ -283,28 +283,6 @@ class ProduceHandlerTest {
 
     @Test
     @LongRun
-    void decompressionIsLimitedForARequestAndForAConnection() {
-        String value = "x".repeat(3 << 20);
-        TestRecordBatch large =
-                TestRecordBatch.of(value, value, value, value, value).codec(RecordCodec.ZSTD);
-        for (int i = 0; i < 3; i++) {
-            assertThat(send(produce("t", large, large, large, large, large)))
-                    .isEqualTo(("offset " + 5 * i + ", ").repeat(4) + "NOT_ENOUGH_REPLICAS");
-        }
-        topicLookups.drainPermits();
-        client.send(produce("t", large), VERSION);
-        client.send(produce("t", TestRecordBatch.of("a")), VERSION);
-        await().atMost(Duration.ofMinutes(1)).until(() -> {
-            timers.advance(Duration.ofMillis(50));
-            return topicLookups.tryAcquire();
-        });
-        assertThat(describe(client.receive())).isEqualTo("offset 15");
-        assertThat(describe(client.receive())).isEqualTo("offset 20");
-        assertThat(Duration.ofNanos(timers.nanoTime())).isGreaterThan(Duration.ofMillis(350));
-    }
-
-    @Test
-    @LongRun
     void connectionsOfOneUserTakeTurnsAtTheDecompressionRateWithoutRejections() {
         var settings = AccessSettings.withUsers(
                 ClusterSecret.of(new byte[32]),
@@ -324,15 +302,15 @@ class ProduceHandlerTest {
                         () -> new KafkaTestClient(server.getPort()).logIn("alice", "secret"))
                 .limit(4)
                 .toList();
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 2; i++) {
             clients.get(0).call(request, VERSION);
         }
-        topicLookups.drainPermits();
+        int entriesAtEnd = leader.raft.entries().size() + 4 * clients.size();
 
         clients.forEach(each -> each.send(request, VERSION));
         await().atMost(Duration.ofMinutes(1)).until(() -> {
             timers.advance(Duration.ofMillis(50));
-            return topicLookups.tryAcquire(clients.size());
+            return leader.raft.entries().size() == entriesAtEnd;
         });
 
         for (KafkaTestClient each : clients) {
@@ -362,17 +340,17 @@ class ProduceHandlerTest {
         return describe(client.call(request, VERSION));
     }
 
-    private static TestRecordBatch sequenced(int sequence) {
+    static TestRecordBatch sequenced(int sequence) {
         return TestRecordBatch.of("a").producer(7, 0, sequence);
     }
 
-    private static ProduceRequestData produce(String topic, TestRecordBatch... batches) {
+    static ProduceRequestData produce(String topic, TestRecordBatch... batches) {
         ProduceRequestData request = new ProduceRequestData().setAcks((short) -1);
         request.topicData().add(topic(topic, batches));
         return request;
     }
 
-    private static TopicProduceData topic(String name, TestRecordBatch... batches) {
+    static TopicProduceData topic(String name, TestRecordBatch... batches) {
         TopicProduceData topic = new TopicProduceData().setName(name);
         for (int i = 0; i < batches.length; i++) {
             topic.partitionData().add(partition(i, batches[i].bytes()));
@@ -390,7 +368,7 @@ class ProduceHandlerTest {
                 .toList();
     }
 
-    private static String describe(ProduceResponseData response) {
+    static String describe(ProduceResponseData response) {
         return partitions(response).stream()
                 .map(result -> result.errorCode() == 0
                         ? "offset " + result.baseOffset()

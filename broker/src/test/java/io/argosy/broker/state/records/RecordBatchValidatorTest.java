@@ -145,19 +145,15 @@ class RecordBatchValidatorTest {
     }
 
     @Test
-    void decompressionStopsAtTheLimitOfTheRequest() {
+    void decompressedBytesOfAllBatchesAreCounted() {
         for (RecordCodec codec : COMPRESSING) {
             ByteBuffer batch =
                     javaBatch(CompressionType.forId(codec.code()), List.of(new SimpleRecord(new byte[200_000])));
-            int size = RecordBatch.of(batch).cursor().recordsBytes();
-            assertThat(problemOf(validator(size), batch)).isEmpty();
-            RecordBatchValidator validator = validator(size + 1000L);
+            RecordBatchValidator validator = validator();
             assertThat(problemOf(validator, batch)).isEmpty();
-            assertThat(problemOf(validator, batch)).contains(Problem.REQUEST_LIMIT);
-            assertThat(problemOf(validator, batch)).contains(Problem.REQUEST_LIMIT);
-            assertThat(validator.decompressedBytes()).isBetween(size + 1000L, size + 65_536L);
-            assertThat(problemOf(validator, TestRecordBatch.of("plain").bytes()))
-                    .isEmpty();
+            assertThat(problemOf(validator, batch)).isEmpty();
+            assertThat(validator.decompressedBytes())
+                    .isEqualTo(2L * RecordBatch.of(batch).cursor().recordsBytes());
         }
     }
 
@@ -347,11 +343,7 @@ class RecordBatchValidatorTest {
     }
 
     private static RecordBatchValidator validator() {
-        return validator(Long.MAX_VALUE);
-    }
-
-    private static RecordBatchValidator validator(long decompressedBytesMax) {
-        return new RecordBatchValidator(BYTES_MAX, BYTES_MAX, NOW, decompressedBytesMax);
+        return new RecordBatchValidator(BYTES_MAX, BYTES_MAX, NOW);
     }
 
     private static byte[] hex(String text) {
