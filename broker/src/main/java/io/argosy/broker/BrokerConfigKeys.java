@@ -268,7 +268,8 @@ final class BrokerConfigKeys {
             "registration.heartbeat",
             ConfigValueType.duration(Duration.ofMillis(50), Duration.ofSeconds(30)),
             REGISTRATION_HEARTBEAT_DEFAULT,
-            "Interval between heartbeats to name servers, and between reconnection attempts");
+            "Interval between heartbeats to name servers, and between reconnection attempts. Routes omit a replica that misses three,"
+                    + " so use one value for all replicas");
 
     static final List<ConfigKey<?>> ALL = List.of(
             GROUP,

@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.FollowerSilence;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.metadata.ClusterMetadataService;
 import io.argosy.broker.leader.metadata.TopicPinner;
@@ -145,6 +146,7 @@ final class BrokerListenerWiring {
                 RelayLimits.DEFAULT.withWaitingCallBytesMax(config.memory().bufferedRequestBytes()),
                 catchUpTracker,
                 () -> otherVotersFormMajority(replica.node.status()),
+                () -> FollowerSilence.of(replica.node.status().peers()),
                 config.acceptsRemotingClients()
                         ? Optional.of(remotingDependencies(services, lifecycle))
                         : Optional.empty(),
@@ -389,9 +391,7 @@ final class BrokerListenerWiring {
     }
 
     /**
-     * Returns this broker group's replicas for the topic routes that clients look up. Each replica has a flag that says
-     * whether it is connected. The leader sets the flag for itself and for reachable followers that have caught up. A
-     * follower sets it only for itself and the leader.
+     * Returns this broker group's replicas for the topic routes that clients look up.
      */
     private List<RouteSource.Replica> replicas() {
         RaftStatus status = replica.node.status();
@@ -399,11 +399,6 @@ final class BrokerListenerWiring {
         return addressBook.advertisedAddresses(status).stream()
                 .map(address -> {
                     ReplicaId id = new ReplicaId(address.getReplicaId());
-                    boolean connected = id.equals(status.self())
-                            || status.leader().filter(id::equals).isPresent()
-                            || status.peers().stream()
-                                    .anyMatch(peer ->
-                                            peer.id().equals(id) && peer.reachable() && !isFarBehind(peer, status));
                     HostPort client = registeredAddress(id, status)
                             .orElseGet(() -> new HostPort(address.getClientHost(), address.getClientPort()));
                     return new RouteSource.Replica(
@@ -411,13 +406,29 @@ final class BrokerListenerWiring {
                             client.host(),
                             client.port(),
                             new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
-                            connected,
+                            isConnected(id, status),
                             replica.otherGroupRoutes.incarnationOf(id.value()),
                             remoting.map(known -> known.contains(id.value()))
                                     .orElseGet(() -> isInRemotingRoutes(id, status)),
                             replica.otherGroupRoutes.usesLegacyAutoCreate(id.value()));
                 })
                 .toList();
+    }
+
+    /** A follower has no contact with the other followers, and relies on a name server for them. */
+    private boolean isConnected(ReplicaId id, RaftStatus status) {
+        if (id.equals(status.self()) || status.leader().filter(id::equals).isPresent()) {
+            return true;
+        }
+        if (!status.isLeader()) {
+            return replica.otherGroupRoutes.isReportedConnected(id.value());
+        }
+        return status.peers().stream()
+                        .anyMatch(peer -> peer.id().equals(id) && peer.reachable() && !isFarBehind(peer, status))
+                && FollowerSilence.of(status.peers())
+                                .getOrDefault(id, Duration.ZERO)
+                                .compareTo(FollowerSilence.TIMEOUT)
+                        < 0;
     }
 
     /** A drained replica stays in the routes while it leads, because some admin tool requests need the leader. */

@@ -25,4 +25,7 @@ public interface PendingRequest {
 
     /** Runs the action once if the request is cancelled before it ends, or immediately if it is already cancelled. */
     void onCancel(Runnable action);
+
+    /** Runs the action if the response that was just sent waits at a replica that has become unresponsive. */
+    default void onResponseStalled(Runnable action) {}
 }

@@ -38,7 +38,7 @@ public record BrokerGroupRoute(
     /**
      * One replica of the broker group.
      *
-     * @param connected whether the replica's registration stream is open
+     * @param connected whether the replica's registration stream is open and its heartbeats arrive
      */
     public record ReplicaRoute(ReplicaAddress address, boolean connected, long incarnation) {}
 }

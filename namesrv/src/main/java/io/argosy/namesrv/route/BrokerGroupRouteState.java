@@ -7,6 +7,8 @@ import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.wire.route.TopicPlacementPolicy;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,15 @@ final class BrokerGroupRouteState {
      * process may register as the same replica. Replicas send one heartbeat per second.
      */
     private static final long LIVENESS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /**
+     * A replica is unresponsive once another replica of its broker group has sent this many heartbeats since its last
+     * one. Unlike a timeout, this rule omits no replica because the name server itself was paused or cut off.
+     */
+    private static final int MISSED_HEARTBEATS_MAX = 3;
+
+    /** Updates that arrive closer together count as one heartbeat, such as topic changes or the backlog of a pause. */
+    private static final long HEARTBEAT_SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
 
     final String name;
     final UUID groupUuid;
@@ -74,13 +85,30 @@ final class BrokerGroupRouteState {
         final SeparateNamespaces namespaces;
         boolean connected = true;
         long lastSeenNanos;
+        /** The arrival times of the latest heartbeats, oldest first. */
+        final Deque<Long> heartbeatNanos = new ArrayDeque<>();
 
         ReplicaState(long session, ReplicaRegistration state, long lastSeenNanos) {
             this.session = session;
             this.replicas = state.replicas();
             this.incarnation = state.incarnation();
             this.namespaces = state.namespaces();
-            this.lastSeenNanos = lastSeenNanos;
+            recordHeartbeat(lastSeenNanos);
+        }
+
+        void recordHeartbeat(long nowNanos) {
+            lastSeenNanos = nowNanos;
+            if (heartbeatNanos.isEmpty() || nowNanos - heartbeatNanos.getLast() >= HEARTBEAT_SPACING_NANOS) {
+                heartbeatNanos.addLast(nowNanos);
+            }
+            if (heartbeatNanos.size() > MISSED_HEARTBEATS_MAX) {
+                heartbeatNanos.removeFirst();
+            }
+        }
+
+        boolean hasMissedHeartbeatsOf(ReplicaState other) {
+            return other.heartbeatNanos.size() == MISSED_HEARTBEATS_MAX
+                    && other.heartbeatNanos.getFirst() - lastSeenNanos > 0;
         }
     }
 
@@ -137,7 +165,7 @@ final class BrokerGroupRouteState {
             return false;
         }
         replica.connected = true;
-        replica.lastSeenNanos = nowNanos;
+        replica.recordHeartbeat(nowNanos);
         updateTerm(replicaId, token);
         return true;
     }
@@ -289,6 +317,8 @@ final class BrokerGroupRouteState {
 
     private boolean connected(int replicaId) {
         ReplicaState replica = replicasById.get(replicaId);
-        return replica != null && replica.connected;
+        return replica != null
+                && replica.connected
+                && replicasById.values().stream().noneMatch(replica::hasMissedHeartbeatsOf);
     }
 }

@@ -22,6 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RouteTableTest {
 
@@ -47,6 +49,43 @@ final class RouteTableTest {
                 .containsExactly(10911, 10912, 10913);
         assertThat(table.queuesPerBrokerGroup("orders")).hasSize(1);
         assertThat(table.queuesPerBrokerGroup("unknown")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30})
+    void replicaIsOmittedAfterThreeMissedHeartbeatsUntilItSendsOne(int intervalSeconds) {
+        List<RegistrationSession> replicas = registerThreeReplicas();
+
+        for (int missed = 1; missed <= 3; missed++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(intervalSeconds);
+            replicas.subList(0, 2).forEach(replica -> replica.heartbeat(followerToken(7), 3, nowNanos));
+            assertThat(connectedFlags(onlyGroup())).containsExactly(true, true, missed < 3);
+        }
+
+        replicas.get(2).heartbeat(followerToken(7), 3, nowNanos);
+        assertThat(connectedFlags(onlyGroup())).containsOnly(true);
+    }
+
+    @Test
+    void pausedNameServerOmitsNoReplicaWhileItReadsTheWaitingHeartbeats() {
+        List<RegistrationSession> replicas = registerThreeReplicas();
+        nowNanos += TimeUnit.SECONDS.toNanos(15);
+
+        for (RegistrationSession replica : replicas) {
+            for (int waiting = 0; waiting < 15; waiting++) {
+                nowNanos += TimeUnit.MILLISECONDS.toNanos(10);
+                replica.heartbeat(followerToken(7), 3, nowNanos);
+                assertThat(connectedFlags(onlyGroup())).containsOnly(true);
+            }
+        }
+    }
+
+    private List<RegistrationSession> registerThreeReplicas() {
+        List<RegistrationSession> sessions = List.of(table.openSession(), table.openSession(), table.openSession());
+        for (int id = 1; id <= 3; id++) {
+            sessions.get(id - 1).applyFullRegistration(registration(id, followerToken(7), 3), nowNanos);
+        }
+        return sessions;
     }
 
     @Test

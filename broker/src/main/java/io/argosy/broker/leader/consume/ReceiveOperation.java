@@ -465,12 +465,24 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (delivered) {
             activeSubscription.orElseThrow().averageMessageBytes = (int) (loaded.bytes() / loaded.messageCount());
             consumeService.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
+            if (autoRenew && !topic.isFifo()) {
+                completion.onResponseStalled(() -> consumeService.loop().execute(() -> redeliver(delivery)));
+            }
         }
         memory.release();
         if (!delivered || loaded.messageCount() < delivery.messageCount()) {
             consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
         } else {
             consumeService.term().responses().remove(delivery);
+        }
+    }
+
+    /** The stalled response may still arrive, so this is not safe for ordered messages. */
+    private void redeliver(LeasedBatch delivery) {
+        ActiveSubscription opened = activeSubscription.orElseThrow();
+        if (!opened.closed()) {
+            opened.subscription.leases.pushLeases.endLeasesOfStalledResponse(delivery, consumeService.nowMillis());
+            opened.wake();
         }
     }
 

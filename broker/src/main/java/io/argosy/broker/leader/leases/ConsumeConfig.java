@@ -22,7 +22,7 @@ public record ConsumeConfig(
         int longPollsMax,
         boolean autoCreateTopics) {
 
-    public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 1024, 100_000, false);
+    public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 3072, 100_000, false);
 
     /** How long new leases are collected into one entry. A longer delay means more redeliveries on failover. */
     static final Duration LEASE_REPLICATION_LINGER = Duration.ofMillis(50);

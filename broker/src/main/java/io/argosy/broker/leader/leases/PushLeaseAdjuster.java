@@ -137,6 +137,19 @@ public final class PushLeaseAdjuster {
                 .forEach(known -> shorten(known, nowMillis));
     }
 
+    /** Makes the unacknowledged messages of a response due for redelivery now. */
+    public void endLeasesOfStalledResponse(LeasedBatch response, long nowMillis) {
+        leases.adjustForClockJump(nowMillis);
+        for (LeasedBatch.LeasedRange slice : response.ranges()) {
+            for (UnackedRange known : leases.rangesStillLeased(slice)) {
+                if (known.lease.isDeliveryUnconfirmed() && known.lease.isInFlight(nowMillis)) {
+                    known.maybeUndelivered = true;
+                    leases.lease(known, known.lease.withVisibleAt(nowMillis));
+                }
+            }
+        }
+    }
+
     /**
      * Adjusts the message leases that this leader has inherited from earlier leaders. Leases of recently sent messages
      * are shortened, because the responses may have been lost. Renewable leases are extended, because consumers could

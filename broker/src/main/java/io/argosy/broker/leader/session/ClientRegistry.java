@@ -264,6 +264,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 disconnectedClients.add(clientId);
             }
         }
+        onResponsesMayBeLost(clientId);
+    }
+
+    /** Reports a lost connection to the listeners, without starting the client's disconnect timeout. */
+    public void onResponsesMayBeLost(String clientId) {
         disconnectedListeners.forEach(listener -> listener.accept(clientId));
     }
 

@@ -68,6 +68,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private volatile Map<String, CachedGroup> cachedGroups = Map.of();
     private volatile Optional<BrokerGroup> ownRoute = Optional.empty();
     private volatile boolean loaded;
+    private volatile boolean lastFetchSucceeded;
 
     // The following fields are confined to this class's thread.
     private final ImmovableTopicLocations immovableTopics;
@@ -133,6 +134,14 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     /** Returns a name server's view of this broker group; empty if it is unregistered or none has responded. */
     public Optional<BrokerGroup> ownRoute() {
         return ownRoute;
+    }
+
+    /** Returns whether a name server gets the replica's heartbeats. False while no name server responds. */
+    public boolean isReportedConnected(int replicaId) {
+        return lastFetchSucceeded
+                && ownRoute.stream()
+                        .flatMap(group -> group.replicas().stream())
+                        .anyMatch(replica -> replica.id() == replicaId && replica.connected());
     }
 
     /** Returns a number that changes when the replica restarts; 0 if no name server has reported the replica. */
@@ -271,6 +280,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                         nameServer.unresolved(), RoutesGrpc.getDescribeRoutesMethod(), buildRoutesRequest(), TIMEOUT)
                 .whenComplete((response, failure) -> thread.execute(() -> {
                     requestInFlight = false;
+                    lastFetchSucceeded = failure == null;
                     if (failure == null) {
                         applyRoutes(response);
                     } else {

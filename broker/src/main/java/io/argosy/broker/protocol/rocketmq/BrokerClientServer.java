@@ -49,6 +49,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Assembles the broker's client-facing server: the gRPC and remoting services, and the forwarding of calls to the
@@ -64,6 +65,7 @@ public final class BrokerClientServer implements AutoCloseable {
     private final DrainForwardedProducers forwardedProducers;
     private final Optional<RemotingHandlerWiring> remoting;
     private final RelayService relayService;
+    private final RelayStallDetector stallDetector;
     private final ClientLivenessReporter livenessReporter;
     private final TransactionCheckPoller checkPoller;
     private final LeaderlessPortCloser portCloser;
@@ -81,6 +83,7 @@ public final class BrokerClientServer implements AutoCloseable {
      * @param leaderMethodsByName the methods by bare name, such as {@code SendMessage}; other methods are rejected as
      *     UNSUPPORTED
      * @param othersCanElectLeader whether the other replicas are enough to elect a leader
+     * @param followerSilence on the leader, how long each follower has been unresponsive
      * @param remoting the dependencies of the remoting protocol; empty if it is disabled
      * @param protocols the other gRPC protocols on the client port
      * @param nonGrpcProtocols the protocols on the client port that use neither gRPC nor remoting
@@ -92,6 +95,7 @@ public final class BrokerClientServer implements AutoCloseable {
             RelayLimits limits,
             StartupCatchUpStatus catchUpStatus,
             BooleanSupplier othersCanElectLeader,
+            Supplier<Map<ReplicaId, Duration>> followerSilence,
             Optional<RemotingHandlerWiring.Dependencies> remoting,
             List<ClientProtocol> protocols,
             List<NonGrpcProtocol> nonGrpcProtocols) {
@@ -149,8 +153,9 @@ public final class BrokerClientServer implements AutoCloseable {
                 remoting.map(remoting -> remoting.transactionCheckTargets(telemetry))
                         .orElse(telemetry),
                 timers);
-        relayService =
-                new RelayService(services, dependencies.leaderMethodsByName(), rejections, transactionCheckDispatcher);
+        stallDetector = new RelayStallDetector(services.group(), dependencies.followerSilence(), timers);
+        relayService = new RelayService(
+                services, dependencies.leaderMethodsByName(), rejections, transactionCheckDispatcher, stallDetector);
         checkPoller = new TransactionCheckPoller(
                 services.leadership(), transactionCheckDispatcher, this::relayConnection, timers);
         portCloser = new LeaderlessPortCloser(
@@ -274,6 +279,7 @@ public final class BrokerClientServer implements AutoCloseable {
         }
         livenessReporter.start();
         checkPoller.start();
+        stallDetector.start();
     }
 
     /** Returns the bound port, which the system chooses if the configured port is 0. */
@@ -315,6 +321,7 @@ public final class BrokerClientServer implements AutoCloseable {
     public void close() {
         livenessReporter.stop();
         checkPoller.stop();
+        stallDetector.stop();
         portCloser.closeNow();
         relayChannels.close();
         forwarder.close();

@@ -53,4 +53,9 @@ public abstract class DelegatingResponseSink implements ResponseSink {
     public void onCancel(Runnable action) {
         sink.onCancel(action);
     }
+
+    @Override
+    public void onResponseStalled(Runnable action) {
+        sink.onResponseStalled(action);
+    }
 }

@@ -50,6 +50,12 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
     /** The user agent of the Node.js client, which sends retry delays in seconds as if they were milliseconds. */
     private static final String NODEJS_USER_AGENT = "grpc-node-js";
 
+    /**
+     * The longest poll of a Java push consumer that has several brokers per broker group. A closing consumer waits for its
+     * polls, and {@link ConsumerShutdownDetector} sees only the assignment queries of one connection.
+     */
+    private static final Duration SEVERAL_BROKERS_POLL_MAX = Duration.ofSeconds(5);
+
     private static final ByteString RECEIVE_OK =
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
@@ -63,8 +69,7 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
                 ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
                 batchBytesMax > 0 ? messagesMax : ReceiveAndPullFieldCodec.batchSize(messagesMax, context, limit),
                 batchBytesMax,
-                ReceiveAndPullFieldCodec.longPollTimeout(
-                        request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                longPollTimeout(context, request),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 request.getAttemptId());
@@ -83,6 +88,17 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
                     .toByteString());
             return responses;
         }));
+    }
+
+    private static Duration longPollTimeout(CallContext context, ReceiveMessageRequest request) {
+        Duration requested = ReceiveAndPullFieldCodec.longPollTimeout(
+                request.hasLongPollingTimeout(), request.getLongPollingTimeout());
+        boolean severalBrokers = request.getAutoRenew()
+                && context.language().equals("JAVA")
+                && request.getMessageQueue().getBroker().getName().contains("/");
+        return severalBrokers && requested.compareTo(SEVERAL_BROKERS_POLL_MAX) > 0
+                ? SEVERAL_BROKERS_POLL_MAX
+                : requested;
     }
 
     private void encodeMessages(ReceiveRequest request, Delivery delivery, List<ByteString> responses) {

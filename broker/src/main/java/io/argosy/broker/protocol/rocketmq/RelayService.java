@@ -20,6 +20,7 @@ import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.session.ClientKey;
 import io.argosy.server.session.ClientRejectionCache;
 import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.grpc.EventLoops;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.protocol.ClientRpcMethod;
@@ -33,6 +34,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -66,6 +68,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private final Map<String, LeaderOnlyRpcMethod> methods;
     private final ClientRejectionCache rejections;
     private final TransactionCheckDispatcher checkDispatcher;
+    private final RelayStallDetector stallDetector;
     private final LeadershipView leadership;
     private final ClientRegistry clients;
     private final MonotonicScheduler timers;
@@ -76,11 +79,13 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             BrokerServices services,
             Map<String, LeaderOnlyRpcMethod> methods,
             ClientRejectionCache rejections,
-            TransactionCheckDispatcher checkDispatcher) {
+            TransactionCheckDispatcher checkDispatcher,
+            RelayStallDetector stallDetector) {
         this.services = services;
         this.methods = methods;
         this.rejections = rejections;
         this.checkDispatcher = checkDispatcher;
+        this.stallDetector = stallDetector;
         this.leadership = services.leadership();
         this.clients = services.clients();
         this.timers = services.timers();
@@ -136,6 +141,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private final class InboundStream implements StreamObserver<RelayRequest> {
 
         private final ServerCallStreamObserver<RelayResponse> responses;
+        private final RelayStallDetector.Watch stallWatch;
         private final SerialRunner runner = new SerialRunner(this, this::nextDispatchAction);
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
@@ -165,6 +171,32 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     () -> loop,
                     frames -> RelayResponse.newBuilder().addAllBatch(frames).build(),
                     this::send);
+            this.stallWatch = stallDetector.watch(
+                    Objects.requireNonNullElse(PeerAuthenticator.PRINCIPAL.get(), ""),
+                    this::returnReceiveCalls,
+                    this::reportConnectionLost);
+        }
+
+        /** Ends the long polls, so that they lease no messages. The follower forwards them again if it resumes. */
+        private void returnReceiveCalls() {
+            List<RelaySink> open;
+            synchronized (this) {
+                open = List.copyOf(openCalls.values());
+            }
+            for (RelaySink sink : open) {
+                if (sink.request.getMethod().equals(ClientRpcMethod.RECEIVE_MESSAGE.bareName())
+                        && sink.returnIfUnanswered()) {
+                    sink.abandon();
+                }
+            }
+        }
+
+        private void reportConnectionLost() {
+            List<String> callers;
+            synchronized (this) {
+                callers = List.copyOf(callerClientIds);
+            }
+            callers.forEach(clients::onResponsesMayBeLost);
         }
 
         private synchronized void send(RelayResponse message) {
@@ -175,6 +207,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         @Override
         public void onNext(RelayRequest message) {
+            stallWatch.onRequest();
             if (message.getBatchCount() == 0) {
                 receive(message);
             }
@@ -366,6 +399,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             List<String> gone;
             List<RelaySink> notRead;
             streams.remove(this);
+            stallWatch.close();
             synchronized (this) {
                 ended = true;
                 queuedCalls.clear();
@@ -447,6 +481,19 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         @Override
         public void outcomeUnknown() {
             inboundStream.write(this, RelayResponse.newBuilder().setOutcomeUnknown(true), true);
+        }
+
+        synchronized boolean returnIfUnanswered() {
+            if (pendingResponse.isPresent()) {
+                return false;
+            }
+            outcomeUnknown();
+            return true;
+        }
+
+        @Override
+        public void onResponseStalled(Runnable action) {
+            inboundStream.stallWatch.onResponse(action);
         }
 
         void fail(Status status) {

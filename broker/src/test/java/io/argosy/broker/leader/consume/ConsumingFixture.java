@@ -402,6 +402,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         final List<ByteString> responses = new ArrayList<>();
         volatile boolean completed;
         volatile boolean notLeader;
+        Runnable stallResponse = () -> {};
         private boolean cancelled;
         private final List<Runnable> cancelCallbacks = new ArrayList<>();
         private final ClientRpcMethod method;
@@ -539,6 +540,11 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         @Override
         public void onCancel(Runnable action) {
             cancelCallbacks.add(action);
+        }
+
+        @Override
+        public void onResponseStalled(Runnable action) {
+            stallResponse = action;
         }
     }
 

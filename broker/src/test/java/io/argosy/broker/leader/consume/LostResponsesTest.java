@@ -41,6 +41,21 @@ class LostResponsesTest {
         assertThat(next.deliveryAttempt(0)).isEqualTo(1);
     }
 
+    @Test
+    void responseThatIsStalledAtAFollowerIsRedeliveredAtOnce() {
+        f.publish(0, 1);
+        f.call("c1", pushRequest("g"));
+        f.publish(0, 2);
+        Sink stalled = f.call("c1", pushRequest("g"));
+        Sink next = f.call("c1", pushRequest("g"));
+
+        stalled.stallResponse.run();
+        f.loop.runUntilIdle();
+
+        assertThat(next.ids()).isEqualTo(stalled.ids());
+        assertThat(next.deliveryAttempt(0)).isEqualTo(1);
+    }
+
     /** The consumer may reconnect and poll long before the broker detects the end of the first connection. */
     @Test
     void lostResponseIsRedeliveredEvenIfTheConsumerHasPolledSince() {

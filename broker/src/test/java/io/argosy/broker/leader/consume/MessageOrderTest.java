@@ -67,6 +67,20 @@ class MessageOrderTest extends ConsumerGroupFixture {
         return response;
     }
 
+    @Test
+    void responseThatIsStalledAtAFollowerKeepsItsLease() {
+        createTopic(1);
+        send("a", 1);
+        Sink stalled = receive(true);
+        assertThat(stalled.ids()).containsExactly("a1");
+
+        stalled.stallResponse.run();
+        Sink next = receive(true);
+        advanceTime(25);
+
+        assertThat(next.receiveStatusCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+    }
+
     private void send(String group, int count) {
         for (int i = 0; i < count; i++) {
             assertOk(send(group).getStatus());

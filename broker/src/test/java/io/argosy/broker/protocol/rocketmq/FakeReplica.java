@@ -81,6 +81,7 @@ final class FakeReplica {
     private final int peerPort;
     private Server peerServer;
     private volatile Behavior behavior = Behavior.SERVE;
+    volatile Map<ReplicaId, Duration> followerSilence = Map.of();
     volatile Optional<CallContext> lastSendContext = Optional.empty();
     volatile Optional<CallContext> lastReceiveContext = Optional.empty();
     private volatile List<RouteSource.Replica> replicas = List.of();
@@ -111,7 +112,7 @@ final class FakeReplica {
                 new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
                 group -> ClientSettingsPolicy.DEFAULT,
                 peer -> Optional.ofNullable(others.get(peer)),
-                new PeerProver(CREDENTIALS, "toy/" + id, random, Duration.ofSeconds(60)),
+                new PeerProver(CREDENTIALS, "g1/" + id, random, Duration.ofSeconds(60)),
                 clientLimits,
                 timers,
                 InstantSource.system());
@@ -149,6 +150,7 @@ final class FakeReplica {
                 limits,
                 new CaughtUp(),
                 () -> true,
+                () -> followerSilence,
                 Optional.empty(),
                 List.of(),
                 List.of());

@@ -11,6 +11,7 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -18,6 +19,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -101,6 +104,22 @@ final class RelayedResponsesTest {
 
         assertThat(sendAndGetStatusCode(client.blockingStub(), "more")).isEqualTo(Code.OK);
         assertThat(requestBudget(2).usedBytes()).isZero();
+    }
+
+    @Test
+    void leaderReturnsTheLongPollOfAnUnresponsiveFollowerWhichForwardsItAgain() throws Exception {
+        FakeReplica leader = group.replica(2);
+        leader.setBehavior(FakeReplica.Behavior.STALL);
+        SlowReceive receive = new SlowReceive();
+        receive.call.request(100);
+        await().until(() -> !group.store.stalledCalls.isEmpty());
+        leader.setBehavior(FakeReplica.Behavior.SERVE);
+
+        leader.followerSilence = Map.of(new ReplicaId(1), Duration.ofMinutes(1));
+
+        assertThat(receive.finished.await(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(receive.receivedCount).hasValue(MESSAGES + 2);
+        await().until(() -> group.store.stalledCalls.stream().allMatch(ResponseSink::isCancelled));
     }
 
     private ByteBudget responseBudget(int replica) {

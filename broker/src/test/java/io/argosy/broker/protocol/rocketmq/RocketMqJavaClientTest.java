@@ -145,6 +145,22 @@ final class RocketMqJavaClientTest {
         assertThat(group.store.bodies()).containsExactly("before", "after");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void sendsAvoidAFailingReplicaWhoseConnectionsStayOpen(int failing) throws Exception {
+        group.elect(failing % 3 + 1);
+        try (Producer producer = producer(false)) {
+            group.replica(failing).setBehavior(FakeReplica.Behavior.THROW);
+            group.replica(failing).leadership.becomeLeader(100, failing);
+
+            for (int i = 0; i < 4; i++) {
+                sendMessage(producer, "body " + i);
+            }
+        }
+
+        assertThat(group.store.bodies()).hasSize(4);
+    }
+
     private static String sendMessage(Producer producer, String body) {
         try {
             SendReceipt receipt = producer.send(message(body));

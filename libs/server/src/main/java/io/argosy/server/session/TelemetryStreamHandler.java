@@ -34,6 +34,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -44,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * settings, and the server responds and sends commands. A closed stream does not imply that its client has stopped.
  *
  * <p>A client can have several streams to this server, because it opens a new one when its list of server addresses
- * changes. The server keeps the old stream open, because the client would reopen it after one second.
+ * changes. The server keeps the old stream open at first, because the client would reopen it after one second.
  *
  * <p>A stream is registered, and can be sent commands, only while the client's latest settings are accepted. A stream
  * that stays unregistered is closed after 30 s.
@@ -59,6 +61,13 @@ public final class TelemetryStreamHandler
      * then opens a new stream, and may have the necessary permissions by then.
      */
     static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(30);
+
+    /**
+     * The stream of RocketMQ's Java client is closed after one such period without settings, which the client sends every
+     * 5 minutes to the brokers in its routes. Thirty minutes after a broker has left the routes, the client blocks all its
+     * requests until that broker's streams have ended.
+     */
+    private static final Duration UNUSED_STREAM_CHECK_INTERVAL = Duration.ofMinutes(12);
 
     /** A client that opens more streams is misbehaving, and its oldest stream is closed. */
     private static final int STREAMS_PER_CLIENT_MAX = 8;
@@ -360,6 +369,8 @@ public final class TelemetryStreamHandler
         private String registeredClientKey = "";
 
         private boolean readPausedUntilWritable;
+        private volatile boolean settingsSinceLastCheck;
+        private final AtomicBoolean checksForUse = new AtomicBoolean();
         /** The consumer group and topics in the client's settings, or empty until those settings are accepted. */
         private volatile Optional<AccessClaim> declaredGroupAndTopics = Optional.empty();
         /**
@@ -478,20 +489,33 @@ public final class TelemetryStreamHandler
         }
 
         void scheduleRegistrationTimeout() {
-            // The timer must not keep a closed stream, and thus its whole connection, in memory.
-            WeakReference<ClientStream> stream = new WeakReference<>(this);
-            scheduler.run(
-                    REGISTRATION_TIMEOUT,
-                    () -> Optional.ofNullable(stream.get()).ifPresent(ClientStream::closeIfUnregistered));
+            schedule(REGISTRATION_TIMEOUT, ClientStream::checkRegistration);
         }
 
-        private void closeIfUnregistered() {
+        void schedule(Duration delay, Consumer<ClientStream> action) {
+            // The timer must not keep a closed stream, and thus its whole connection, in memory.
+            WeakReference<ClientStream> stream = new WeakReference<>(this);
+            scheduler.run(delay, () -> Optional.ofNullable(stream.get()).ifPresent(action));
+        }
+
+        private void closeIfUnused() {
+            if (settingsSinceLastCheck) {
+                settingsSinceLastCheck = false;
+                schedule(UNUSED_STREAM_CHECK_INTERVAL, ClientStream::closeIfUnused);
+            } else {
+                close(Status.OK);
+            }
+        }
+
+        private void checkRegistration() {
             boolean counted;
             synchronized (this) {
                 counted = !registeredClientKey.isEmpty();
             }
             if (!counted) {
                 close(Status.OK);
+            } else if (headers.isRocketMqJava() && !checksForUse.getAndSet(true)) {
+                schedule(UNUSED_STREAM_CHECK_INTERVAL, ClientStream::closeIfUnused);
             }
         }
 
@@ -519,6 +543,7 @@ public final class TelemetryStreamHandler
         }
 
         private void onSettings(Settings told) {
+            settingsSinceLastCheck = true;
             Qualified<Settings> named = RequestNamespaceResolver.qualify(told, headers.namespace(), namespaces.get());
             if (named.mixedNamespaces()) {
                 reject(Qualified.MIXED_NAMESPACES_ERROR);
@@ -555,7 +580,9 @@ public final class TelemetryStreamHandler
             declaredGroupAndTopics = Optional.of(said);
             String client = clientKeyOf(headers);
             rejections.remove(client);
-            boolean late = terminatedClients.remove(client);
+            // RocketMQ's Java client never reuses its ID, and can open a late stream on each of its connections.
+            boolean late =
+                    headers.isRocketMqJava() ? terminatedClients.contains(client) : terminatedClients.remove(client);
             // Check whether the client's namespace was added to or removed from the cluster while its settings were
             // being processed. closeOnNamespaceChange() normally closes the streams that such a change affects, but it
             // would have

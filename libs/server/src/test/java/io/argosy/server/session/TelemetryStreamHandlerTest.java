@@ -505,7 +505,7 @@ final class TelemetryStreamHandlerTest {
 
         assertThat(offerCommand(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
         assertThat(known.awaitResponse(1)).isEqualTo(COMMAND);
-        longDelayedTasks.forEach(Runnable::run);
+        runLongDelayedTasks();
 
         assertThat(silent).allMatch(stream -> stream.finalStatus.join().isOk());
         assertThat(known.finalStatus).isNotDone();
@@ -542,7 +542,7 @@ final class TelemetryStreamHandlerTest {
         assertThat(python.awaitResponse(0).hasSettings()).isTrue();
         assertThat(streams.registeredClientCount()).isZero();
         assertThat(producer.finalStatus).isNotDone();
-        longDelayedTasks.forEach(Runnable::run);
+        runLongDelayedTasks();
         assertThat(producer.finalStatus.join().isOk()).isTrue();
         assertThat(python.finalStatus.join().isOk()).isTrue();
         assertThat(broadcastRejections).isEmpty();
@@ -587,12 +587,45 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
+    void everyStreamOfATerminatedJavaClientIsClosed() {
+        Metadata headers = new Metadata();
+        headers.put(ClientHeaders.CLIENT_ID, "c1");
+        streams.onTermination(ClientHeaders.of(headers));
+
+        for (int i = 0; i < 2; i++) {
+            TestStream late = new TestStream(channel, "c1", "", "JAVA").send(PRODUCER_SETTINGS);
+            await().until(late.finalStatus::isDone);
+        }
+    }
+
+    @Test
+    void streamOfAJavaClientIsClosedOnceItSendsNoMoreSettings() {
+        TestStream idle = new TestStream(channel, "c1", "", "JAVA").negotiate(PRODUCER_SETTINGS);
+        TestStream used = new TestStream(channel, "c2", "", "JAVA").negotiate(PRODUCER_SETTINGS);
+        new TestStream(channel, "c3", "", "GO").negotiate(PRODUCER_SETTINGS);
+
+        for (int check = 1; check <= 3; check++) {
+            used.send(PRODUCER_SETTINGS).awaitResponse(check);
+            runLongDelayedTasks();
+        }
+
+        assertThat(streams.producersOf("t")).containsExactly("c2", "c3");
+        assertThat(idle.finalStatus.join().isOk()).isTrue();
+    }
+
+    private void runLongDelayedTasks() {
+        for (int due = longDelayedTasks.size(); due > 0; due--) {
+            longDelayedTasks.remove().run();
+        }
+    }
+
+    @Test
     void firstStreamAfterClientTerminationIsAnsweredAndClosed() {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.onTermination(ClientHeaders.of(headers));
 
-        TestStream late = new TestStream("c1").send(PRODUCER_SETTINGS);
+        TestStream late = new TestStream(channel, "c1", "", "GO").send(PRODUCER_SETTINGS);
 
         assertThat(late.awaitResponse(0).hasSettings()).isTrue();
         assertThat(late.finalStatus.join().isOk()).isTrue();

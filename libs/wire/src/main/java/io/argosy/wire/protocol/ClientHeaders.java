@@ -173,6 +173,11 @@ public record ClientHeaders(
         return userAgent.startsWith("grpc-node-js");
     }
 
+    /** Returns whether the caller is RocketMQ's Java gRPC client. */
+    public boolean isRocketMqJava() {
+        return language.equals("JAVA") && !isArgosy() && !isRemoting() && !isNodeJs();
+    }
+
     public boolean isPython() {
         return language.equals("PYTHON");
     }

@@ -21,7 +21,7 @@ public final class PushBatchSizePolicy {
     private PushBatchSizePolicy() {}
 
     public static boolean isLargeBatchOfferedTo(ClientHeaders client) {
-        return client.language().equals("JAVA") && !client.isArgosy() && !client.isRemoting() && !client.isNodeJs();
+        return client.isRocketMqJava();
     }
 
     /** Returns the maximum number of messages in the response, which is at least {@code ordinaryMax}. */

@@ -8,13 +8,13 @@ package io.argosy.wire.route;
 public enum GrpcClientType {
 
     /**
-     * RocketMQ's Java client and all unknown clients. The Java client tries a broker's addresses in order and resolves
-     * host names itself.
+     * RocketMQ's Java client and all unknown clients. The Java client resolves host names itself, connects to a
+     * random address of each broker, and keeps that connection even if its requests time out.
      */
     JAVA(MultiAddressSupport.NAMES_TOO, false, false),
 
     /**
-     * The Argosy Java client. It handles addresses like {@link #JAVA}. It keeps working while one broker group is down,
+     * The Argosy Java client. It finds the leader among the addresses. It keeps working while one broker group is down,
      * and tells the application that it has skipped that broker group's messages.
      */
     ARGOSY(MultiAddressSupport.NAMES_TOO, false, false),

@@ -74,6 +74,9 @@ public final class RouteEncoder {
      */
     private static final int SINGLE_REPLICA_ADDRESS_LIST_VARIANTS = 16;
 
+    /** The number of brokers that RocketMQ's Java client gets per broker group. It makes three attempts per send. */
+    private static final int JAVA_BROKERS_PER_GROUP = 3;
+
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
     private final RouteSource source;
@@ -103,18 +106,31 @@ public final class RouteEncoder {
         }
         Resource told = withoutNamespace(topic, namespace);
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
-        List<List<MessageQueue>> byGroup = placements.stream()
-                .map(place -> encodeQueues(told, place, caller))
-                .toList();
+        // A Java client needs a queue on each of its brokers. Repeating the whole list changes neither the broker group
+        // that a message group is hashed to, nor the share of the messages that a broker group gets.
+        boolean repeats = placements.stream()
+                .anyMatch(
+                        place -> hasJavaBrokers(place.group(), caller) && place.queueCount() < JAVA_BROKERS_PER_GROUP);
         // Keep the queues ordered by broker group, because clients choose the queue for a FIFO message group by its
         // position in this list. The Argosy client also maps message keys to queues that way.
-        if (caller == GrpcClientType.ARGOSY
-                || placements.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO))) {
-            byGroup.forEach(response::addAllMessageQueues);
-            return response.build();
+        boolean ordered = caller == GrpcClientType.ARGOSY
+                || placements.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO));
+        for (int repetition = 0; repetition < (repeats ? JAVA_BROKERS_PER_GROUP : 1); repetition++) {
+            List<List<MessageQueue>> byGroup = new ArrayList<>();
+            for (TopicQueues place : placements) {
+                byGroup.add(encodeQueues(told, place, caller, repetition));
+            }
+            if (ordered) {
+                byGroup.forEach(response::addAllMessageQueues);
+            } else {
+                addInterleaved(byGroup, response);
+            }
         }
-        // Interleave the queues of the broker groups. Clients retry a failed send on the next queue in the list, which
-        // should belong to another group.
+        return response.build();
+    }
+
+    /** Clients retry a failed send on the next queue in the list, which should belong to another broker group. */
+    private static void addInterleaved(List<List<MessageQueue>> byGroup, QueryRouteResponse.Builder response) {
         int longest = byGroup.stream().mapToInt(List::size).max().orElseThrow();
         for (int i = 0; i < longest; i++) {
             for (List<MessageQueue> queues : byGroup) {
@@ -123,19 +139,24 @@ public final class RouteEncoder {
                 }
             }
         }
-        return response.build();
     }
 
-    private static List<MessageQueue> encodeQueues(Resource topic, TopicQueues place, GrpcClientType caller) {
+    /** The number of entries does not depend on which replicas are live, so a message group keeps its queue. */
+    private static List<MessageQueue> encodeQueues(
+            Resource topic, TopicQueues place, GrpcClientType caller, int firstBroker) {
         List<MessageQueue.Builder> brokers = encodeBrokers(place.group(), caller).stream()
                 .map(broker -> encodeQueue(topic, place, broker))
                 .toList();
+        List<Replica> replicas = distinctByAddress(place.group().replicas());
+        int rounds = caller.acceptsMultipleAddresses(areIpAddressesOfSameFamily(replicas)) ? 1 : replicas.size();
         List<MessageQueue> queues = new ArrayList<>();
-        for (int round = 0; round < brokers.size(); round++) {
+        for (int round = 0; round < rounds; round++) {
             for (int id = 0; id < place.queueCount(); id++) {
                 // Rotate through the replicas. Clients retry a failed send on the next queue in the route, which should
                 // therefore point to another replica.
-                queues.add(brokers.get((round + id) % brokers.size()).setId(id).build());
+                queues.add(brokers.get((firstBroker + round + id) % brokers.size())
+                        .setId(id)
+                        .build());
             }
         }
         return queues;
@@ -145,6 +166,9 @@ public final class RouteEncoder {
      * Returns the assignments that a consumer should poll, normally one per broker group. Consumers are not assigned
      * individual queues, because the broker distributes individual messages among them. A FIFO topic gets several
      * assignments per broker group, regardless of its queue count, so that its message groups are consumed in parallel.
+     *
+     * <p>RocketMQ's Java client polls on each of its connections. Its assignments do not omit unresponsive replicas,
+     * because the other assignments get the messages meanwhile.
      *
      * @param namespace the client's namespace, as in {@link #queryRoute}
      */
@@ -159,16 +183,16 @@ public final class RouteEncoder {
         QueryAssignmentResponse.Builder response =
                 QueryAssignmentResponse.newBuilder().setStatus(Statuses.OK);
         for (TopicQueues place : placements) {
-            Broker broker = encodeBrokers(place.group(), caller).get(0);
-            if (place.acceptTypes().equals(List.of(MessageType.FIFO))) {
-                for (int poll = 0; poll < FIFO_LONG_POLLS_PER_GROUP; poll++) {
-                    response.addAssignments(Assignment.newBuilder()
-                            .setMessageQueue(encodeQueue(told, place, broker).setId(poll)));
-                }
-                continue;
+            BrokerGroup group = place.group();
+            List<Broker> brokers = hasJavaBrokers(group, caller)
+                    ? encodeJavaBrokers(group, distinctByAddress(group.replicas()))
+                    : encodeBrokers(group, caller).subList(0, 1);
+            int polls = place.isFifo() ? FIFO_LONG_POLLS_PER_GROUP : brokers.size();
+            for (int poll = 0; poll < polls; poll++) {
+                response.addAssignments(Assignment.newBuilder()
+                        .setMessageQueue(encodeQueue(told, place, brokers.get(poll % brokers.size()))
+                                .setId(polls == 1 ? ANY_QUEUE : poll)));
             }
-            response.addAssignments(Assignment.newBuilder()
-                    .setMessageQueue(encodeQueue(told, place, broker).setId(ANY_QUEUE)));
         }
         return response.build();
     }
@@ -279,9 +303,15 @@ public final class RouteEncoder {
     /**
      * Converts a broker group to the brokers that a route lists for it, in order of preference. Most clients get one
      * broker with the addresses of all replicas. Clients that use only one address per broker get one broker per
-     * replica, so that they can fail over. Both forms work because every replica accepts requests for all queues.
+     * replica, so that they can fail over. RocketMQ's Java client gets {@link #encodeJavaBrokers}. All forms work because
+     * every replica accepts requests for all queues.
      */
     static List<Broker> encodeBrokers(BrokerGroup group, GrpcClientType caller) {
+        List<Replica> live = distinctByAddress(
+                group.replicas().stream().filter(Replica::connected).toList());
+        if (hasJavaBrokers(group, caller) && live.size() > 1) {
+            return encodeJavaBrokers(group, live);
+        }
         List<Replica> replicas =
                 distinctByAddress(caller.routesMustOmitUnresponsiveReplicas() ? liveReplicas(group) : group.replicas());
         if (replicas.size() == 1 || caller.acceptsMultipleAddresses(areIpAddressesOfSameFamily(replicas))) {
@@ -291,6 +321,33 @@ public final class RouteEncoder {
         return distinctByAddress(leaderFirst(group, liveReplicas(group))).stream()
                 .map(replica -> encodeBroker(group.name() + "/" + replica.id(), List.of(replica), caller))
                 .toList();
+    }
+
+    private static boolean hasJavaBrokers(BrokerGroup group, GrpcClientType caller) {
+        return caller == GrpcClientType.JAVA
+                && distinctByAddress(group.replicas()).size() >= JAVA_BROKERS_PER_GROUP;
+    }
+
+    /**
+     * Returns three brokers, each of which omits a different third of the replicas (docs/adr/0078). The client connects
+     * to one random address per broker, so no replica has all its connections. Each broker has at least two addresses,
+     * because FIFO sends, acknowledgements and commits are never retried on another broker.
+     *
+     * @param usable the replicas that may be listed; at least two
+     */
+    private static List<Broker> encodeJavaBrokers(BrokerGroup group, List<Replica> usable) {
+        List<String> addresses =
+                group.replicas().stream().map(Replica::clientAddress).distinct().toList();
+        List<Broker> brokers = new ArrayList<>();
+        for (int i = 0; i < JAVA_BROKERS_PER_GROUP; i++) {
+            int omitted = i;
+            List<Replica> listed = usable.stream()
+                    .filter(replica -> addresses.indexOf(replica.clientAddress()) % JAVA_BROKERS_PER_GROUP != omitted)
+                    .toList();
+            brokers.add(encodeBroker(
+                    group.name() + "/" + (i + 1), listed.size() > 1 ? listed : usable, GrpcClientType.JAVA));
+        }
+        return brokers;
     }
 
     /**

@@ -174,7 +174,7 @@ public interface RouteSource {
      *
      * @param clientHost the host at which clients reach the replica; an IPv4 literal works with every client
      * @param adminAddress the admin address as {@code host:port}
-     * @param connected whether the responding server has a live connection from the replica
+     * @param connected whether the responding server knows the replica to be running and responsive
      * @param incarnation a value that changes when the replica restarts, after which its host name may resolve to another
      *     address; 0 if unknown
      * @param supportsRemoting whether the replica is known to accept remoting clients

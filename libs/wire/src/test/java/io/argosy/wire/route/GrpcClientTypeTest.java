@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The targets that each RocketMQ gRPC client derives from a route, according to its source code. */
 final class GrpcClientTypeTest {
@@ -148,8 +149,8 @@ final class GrpcClientTypeTest {
 
     /** Both put brackets around an IPv6 address themselves, or need none. */
     @Test
-    void javaAndGoClientsGetAllAddressesUnchanged() {
-        for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.GO)) {
+    void argosyAndGoClientsGetAllAddressesUnchanged() {
+        for (GrpcClientType caller : List.of(GrpcClientType.ARGOSY, GrpcClientType.GO)) {
             for (List<String> hosts : List.of(IPV4_ADDRESSES, IPV6_ADDRESSES, HOST_NAMES)) {
                 List<Broker> brokers = brokers(hosts, caller);
                 assertThat(hosts(brokers)).containsExactly(hosts);
@@ -158,6 +159,31 @@ final class GrpcClientTypeTest {
                         .isNotEqualTo(AddressScheme.DOMAIN_NAME);
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4, 5, 7})
+    void javaClientHasABrokerWithoutEachReplicaAndAnAlternativeAddressForEachBroker(int replicas) {
+        List<String> all = IntStream.rangeClosed(1, replicas)
+                .mapToObj(id -> "10.0.0." + id)
+                .toList();
+        List<Broker> brokers = brokers(all, GrpcClientType.JAVA);
+
+        assertThat(brokers).extracting(Broker::getName).containsExactly("g1/1", "g1/2", "g1/3");
+        assertThat(hosts(brokers)).as("a minority may fail").allMatch(hosts -> hosts.size() > (replicas - 1) / 2);
+        for (int id = 1; id <= replicas; id++) {
+            String failed = all.get(id - 1);
+            assertThat(hosts(brokers)).anyMatch(hosts -> !hosts.contains(failed));
+            assertThat(hosts(brokers(all, GrpcClientType.JAVA, id)))
+                    .hasSize(3)
+                    .allMatch(hosts -> hosts.size() > 1 && !hosts.contains(failed));
+        }
+    }
+
+    /** The client starts only if it reaches every broker (rocketmq-clients#818). */
+    @Test
+    void javaClientGetsOneBrokerWithAllAddressesIfOnlyOneReplicaIsKnownToBeLive() {
+        assertThat(hosts(brokers(IPV4_ADDRESSES, GrpcClientType.JAVA, 1, 3))).containsExactly(IPV4_ADDRESSES);
     }
 
     /** The client uses only the first address, and retries on a broker with another name. */
@@ -175,7 +201,7 @@ final class GrpcClientTypeTest {
         for (GrpcClientType caller : List.of(GrpcClientType.GO, GrpcClientType.RUST)) {
             assertThat(hosts(brokers(IPV4_ADDRESSES, caller, 3))).containsExactly(List.of("10.0.0.1", "10.0.0.2"));
         }
-        for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.NODE, GrpcClientType.PYTHON)) {
+        for (GrpcClientType caller : List.of(GrpcClientType.ARGOSY, GrpcClientType.NODE, GrpcClientType.PYTHON)) {
             assertThat(brokers(IPV4_ADDRESSES, caller, 3))
                     .as("the same as before")
                     .isEqualTo(brokers(IPV4_ADDRESSES, caller));

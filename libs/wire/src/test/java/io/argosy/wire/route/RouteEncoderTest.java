@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RouteEncoderTest {
 
@@ -52,7 +53,7 @@ final class RouteEncoderTest {
 
     @Test
     void brokerGroupIsEncodedAsOneMasterWithAllReplicaAddresses() {
-        QueryRouteResponse route = encoder(Optional.of(2), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.JAVA);
+        QueryRouteResponse route = encoder(Optional.of(2), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.GO);
 
         assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(route.getMessageQueuesList()).extracting(MessageQueue::getId).containsExactly(0, 1, 2);
@@ -96,7 +97,60 @@ final class RouteEncoderTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 8})
+    void javaProducerFindsThreeBrokersInATopicOfAnySize(int queues) {
+        assertThat(encoder(Optional.of(1), Optional.of(queues))
+                        .queryRoute(Resource.newBuilder().setName("new").build(), "", GrpcClientType.JAVA)
+                        .getMessageQueuesList())
+                .extracting(queue -> queue.getBroker().getName())
+                .containsOnly("g1/1", "g1/2", "g1/3");
+    }
+
+    /** Clients take the entry at the hash of the message group, modulo the length of the route. */
+    @ParameterizedTest
     @EnumSource(GrpcClientType.class)
+    void messageGroupKeepsItsQueueWhileReplicasAreOmitted(GrpcClientType caller) {
+        for (int queues : new int[] {1, 2, 4}) {
+            BrokerGroup single = singleReplicaGroup("g1", true, false);
+            // Earlier releases gave the Java client the same queues as the Go client.
+            GrpcClientType reference = caller == GrpcClientType.JAVA ? GrpcClientType.GO : caller;
+            List<String> expected =
+                    queuesByHash(route(single, leaderlessGroup(3), queues, MessageType.FIFO, reference));
+            for (int live = 0; live <= 3; live++) {
+                assertThat(queuesByHash(route(single, leaderlessGroup(live), queues, MessageType.FIFO, caller)))
+                        .isEqualTo(expected);
+            }
+        }
+    }
+
+    private static List<String> queuesByHash(List<MessageQueue> route) {
+        return IntStream.range(0, 100)
+                .mapToObj(hash -> route.get(hash % route.size()))
+                .map(queue -> groupName(queue) + " " + queue.getId())
+                .toList();
+    }
+
+    private static String groupName(MessageQueue queue) {
+        return queue.getBroker().getName().replaceFirst("/.*", "");
+    }
+
+    @Test
+    void javaConsumerPollsThreeBrokersWhicheverReplicasAreLive() {
+        Resource topic = Resource.newBuilder().setName("%DLQ%g").build();
+        QueryAssignmentResponse healthy =
+                encoder(List.of(leaderlessGroup(3))).queryAssignment(topic, "", GrpcClientType.JAVA);
+
+        assertThat(healthy.getAssignmentsList())
+                .extracting(
+                        assignment -> assignment.getMessageQueue().getBroker().getEndpoints())
+                .hasSize(3)
+                .doesNotHaveDuplicates();
+        assertThat(encoder(List.of(leaderlessGroup(2))).queryAssignment(topic, "", GrpcClientType.JAVA))
+                .isEqualTo(healthy);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "JAVA")
     void assignmentHasQueueIdMinusOneAndTheSameBrokerAsTheRoute(GrpcClientType caller) {
         RouteEncoder encoder = encoder(Optional.of(2), Optional.empty());
 
@@ -118,7 +172,7 @@ final class RouteEncoderTest {
 
         assertThat(encoder.queryRoute(unknown, "", GrpcClientType.JAVA).getMessageQueuesCount())
                 .isEqualTo(8);
-        assertThat(encoder.queryAssignment(unknown, "", GrpcClientType.JAVA).getAssignmentsCount())
+        assertThat(encoder.queryAssignment(unknown, "", GrpcClientType.GO).getAssignmentsCount())
                 .isEqualTo(1);
     }
 
@@ -155,7 +209,7 @@ final class RouteEncoderTest {
                 .containsExactly("g1", "g2");
         assertThat(route.getMessageQueuesList())
                 .allMatch(queue -> queue.getId() == 0 && queue.getPermission() == Permission.READ);
-        assertThat(encoder.queryAssignment(deadLetters, "", GrpcClientType.JAVA).getAssignmentsCount())
+        assertThat(encoder.queryAssignment(deadLetters, "", GrpcClientType.GO).getAssignmentsCount())
                 .isEqualTo(2);
         assertThat(encoder.queryRoute(Resource.newBuilder().setName("%DLQ%").build(), "", GrpcClientType.GO)
                         .getStatus()
@@ -331,8 +385,9 @@ final class RouteEncoderTest {
 
     private static List<String> routedGroupNames(
             BrokerGroup first, BrokerGroup second, MessageType type, GrpcClientType caller) {
-        return route(first, second, 1, type, caller).stream()
-                .map(queue -> queue.getBroker().getName())
+        return route(first, second, 3, type, caller).stream()
+                .filter(queue -> queue.getId() == 0)
+                .map(RouteEncoderTest::groupName)
                 .toList();
     }
 
