@@ -3,6 +3,7 @@ package io.argosy.broker.api;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Consumes messages with per-message acknowledgement. Works only on the leader. A received message is leased: it is
@@ -66,6 +67,7 @@ public interface ReceiveAndAckApi {
      * @param invisibleDuration how long the messages stay hidden; applies only to {@link LeaseMode#TIMED}
      * @param attemptId an ID for retries, which may be empty. If a response is lost, a retry with the same ID gets the
      *     same messages.
+     * @param cache the state of a push consumer's cache, if its requests reveal it
      */
     record ReceiveRequest(
             GroupTopic source,
@@ -75,7 +77,23 @@ public interface ReceiveAndAckApi {
             Duration waitMax,
             LeaseMode mode,
             Duration invisibleDuration,
-            String attemptId) {}
+            String attemptId,
+            Optional<CacheReport> cache) {}
+
+    /**
+     * The state of one of a push consumer's assignments. Each has one receive in flight, and its own cache of unfinished
+     * messages. All caches of a consumer have the same capacity.
+     *
+     * @param assignment the assignment's number, from 0 to {@link #PROBE}
+     * @param assignmentHash changes when the client replaces the assignment, and with it the cache
+     * @param freeSpace how many more messages fit into the cache, or {@link #UNKNOWN}
+     */
+    record CacheReport(int assignment, int assignmentHash, int freeSpace) {
+        /** The assignment that gets no messages, so that its free space is the capacity. */
+        public static final int PROBE = 15;
+
+        public static final int UNKNOWN = 0;
+    }
 
     /**
      * A request to change when a received but unacknowledged message is redelivered.

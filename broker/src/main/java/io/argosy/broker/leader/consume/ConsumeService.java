@@ -831,6 +831,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         }
         term.consumerCrashTracker().evictDisconnected();
         term.markOldDeliveriesAsReceived();
+        term.evictIdleAssignments();
         term.refreshBackoffs();
         kafkaGroups.runMaintenance();
         loop.scheduleAt(loop.nanoTime() + MAINTENANCE_INTERVAL_NANOS, this::runPeriodicMaintenance);

@@ -5,6 +5,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.Delivery;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.ReceiveAndAckApi.CacheReport;
 import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
 import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
 import io.argosy.broker.leader.core.TopicAccessChecker;
@@ -15,6 +16,7 @@ import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeasedBatch;
 import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
+import io.argosy.broker.leader.leases.LostDeliveryDetector.Poll;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
@@ -77,7 +79,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final long invisibleMillis;
 
     private final long receiveAttemptKey;
-    private final long pollUntilNanos;
+    private final Optional<CacheReport> cache;
     private final long lastProposalAtArrival;
     private final String clientId;
     private final MessageFilter filter;
@@ -87,6 +89,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private Optional<ActiveSubscription> activeSubscription = Optional.empty();
     private Optional<EventLoop.Timer> timeout = Optional.empty();
+    private long pollUntilNanos;
     private boolean parked;
     private boolean finished;
     private boolean ackPromptly;
@@ -122,6 +125,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         this.receiveAttemptKey = request.attemptId().isEmpty()
                 ? 0
                 : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
+        this.cache = request.cache();
         long arrivalNanos = consumeService.loop().nanoTime() - context.alreadyWaitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
                 request.waitMax(), context, consumeService.loop().nanoTime());
@@ -146,7 +150,21 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     /** Starts the request. Must be called on the event loop while this replica is the leader. */
     void start() {
         consumeService.term().ensureGroup(group);
-        consumeService.term().withSubscription(group, topic, this::onSubscriptionReady, completion::notLeader);
+        consumeService.term().withSubscription(group, topic, this::evaluateCacheReport, completion::notLeader);
+    }
+
+    private void evaluateCacheReport(ActiveSubscription opened) {
+        Poll poll = cache.map(report -> opened.subscription.leases.lostDeliveries.onReceive(
+                        clientId, report, receiveAttemptKey, consumeService.nowMillis(), this::endPoll))
+                .orElse(Poll.NORMAL);
+        long nowNanos = consumeService.loop().nanoTime();
+        pollUntilNanos = nowNanos + Math.min(pollUntilNanos - nowNanos, poll.waitNanosMax);
+        if (poll.getsMessages) {
+            onSubscriptionReady(opened);
+        } else {
+            activeSubscription = Optional.of(opened);
+            park(opened, false);
+        }
     }
 
     private void onSubscriptionReady(ActiveSubscription opened) {
@@ -156,12 +174,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (consumeService.replicator().isOverloaded()) {
             reject(ProgressReplicator.overloadError());
         } else if (!tryDeliver()) {
-            park(opened);
+            park(opened, true);
         }
         opened.wake();
     }
 
-    private void park(ActiveSubscription opened) {
+    private void park(ActiveSubscription opened, boolean getsMessages) {
         if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
             respondWithoutMessages();
             return;
@@ -172,17 +190,23 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return;
         }
         parked = true;
-        opened.waiters.addLast(this);
-        timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, () -> {
-            stopWaiting();
-            respondWithoutMessages();
-        }));
+        if (getsMessages) {
+            opened.waiters.addLast(this);
+        }
+        timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, this::endPoll));
         completion.onCancel(() -> consumeService.loop().execute(() -> {
             if (parked) {
                 stopWaiting();
                 finished = true;
             }
         }));
+    }
+
+    private void endPoll() {
+        if (parked) {
+            stopWaiting();
+            respondWithoutMessages();
+        }
     }
 
     /** Removes this receive request from the list of waiting long polls, after it has timed out or was cancelled. */
@@ -290,6 +314,14 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         // reserved to mean that the consumer has certainly received the message. If a push consumer's request has no
         // ID, its key would be 0, so use the lease's unique number (nonce) instead.
         long key = receiveAttemptKey == 0 && autoRenew ? nonce : receiveAttemptKey;
+        if (cache.isPresent()) {
+            key = activeSubscription
+                    .orElseThrow()
+                    .subscription
+                    .leases
+                    .lostDeliveries
+                    .keyOf(clientId, cache.get(), key);
+        }
         return new SubscriptionDispatcher.LeaseRequest(
                 messages, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
     }

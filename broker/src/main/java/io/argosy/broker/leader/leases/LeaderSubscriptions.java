@@ -445,6 +445,11 @@ public final class LeaderSubscriptions {
         List.copyOf(subscriptions.values()).forEach(ActiveSubscription::expireLeasesAfterClockAdvance);
     }
 
+    /** Forgets the assignments of push consumers that have stopped polling. Call it every few seconds. */
+    public void evictIdleAssignments() {
+        subscriptions.values().forEach(active -> active.subscription.leases.lostDeliveries.evictIdleAssignments());
+    }
+
     /** Keeps the backoff status current for operators even while no consumer polls. Call it every few seconds. */
     public void refreshBackoffs() {
         termStates.values().forEach(termState -> termState.backoff.isActive());

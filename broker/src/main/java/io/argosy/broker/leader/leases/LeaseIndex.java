@@ -29,12 +29,19 @@ final class LeaseIndex {
     /** The heap overhead of a string, excluding its characters. */
     private static final int STRING_OVERHEAD_BYTES = 48;
 
+    private record Assignment(String clientId, int number) {
+        static Assignment of(Lease lease) {
+            return new Assignment(lease.clientId(), AssignmentKeys.assignmentOf(lease.receiveAttemptHash()));
+        }
+    }
+
     private final MemoryCharge memory;
     private final MemoryCharge failureTextMemory;
     /** The messages whose lease has not expired, ordered by expiry time. */
     private final NavigableSet<UnackedRange> activeLeases = new TreeSet<>(BY_EXPIRY);
 
     private final Map<Long, Set<UnackedRange>> rangesByReceiveAttempt = new HashMap<>();
+    private final Map<Assignment, Set<UnackedRange>> rangesByAssignment = new HashMap<>();
     private final Map<String, Integer> autoRenewLeaseCountsByClient = new HashMap<>();
     private int count;
     private int reservedExpiredCount;
@@ -56,6 +63,11 @@ final class LeaseIndex {
         } else {
             activeLeases.add(delivery);
         }
+        if (AssignmentKeys.isAttached(delivery.lease.receiveAttemptHash())) {
+            rangesByAssignment
+                    .computeIfAbsent(Assignment.of(delivery.lease), key -> new LinkedHashSet<>())
+                    .add(delivery);
+        }
         if (delivery.lease.receiveAttemptHash() != 0) {
             rangesByReceiveAttempt
                     .computeIfAbsent(delivery.lease.receiveAttemptHash(), key -> new TreeSet<>(BY_EXPIRY))
@@ -73,12 +85,19 @@ final class LeaseIndex {
         } else {
             activeLeases.remove(delivery);
         }
-        if (lease.receiveAttemptHash() != 0) {
-            rangesByReceiveAttempt.computeIfPresent(lease.receiveAttemptHash(), (key, known) -> {
-                known.remove(delivery);
-                return known.isEmpty() ? null : known;
-            });
+        if (AssignmentKeys.isAttached(lease.receiveAttemptHash())) {
+            removeFrom(rangesByAssignment, Assignment.of(lease), delivery);
         }
+        if (lease.receiveAttemptHash() != 0) {
+            removeFrom(rangesByReceiveAttempt, lease.receiveAttemptHash(), delivery);
+        }
+    }
+
+    private static <K> void removeFrom(Map<K, Set<UnackedRange>> ranges, K key, UnackedRange delivery) {
+        ranges.computeIfPresent(key, (same, known) -> {
+            known.remove(delivery);
+            return known.isEmpty() ? null : known;
+        });
     }
 
     /** Removes the first messages of a range, but not all of them. This changes no key. */
@@ -176,6 +195,13 @@ final class LeaseIndex {
     /** Returns the unacknowledged messages that were delivered for one receive request and its retries. */
     List<UnackedRange> rangesOfReceiveAttempt(long attemptKey) {
         return List.copyOf(rangesByReceiveAttempt.getOrDefault(attemptKey, Set.of()));
+    }
+
+    /** Returns the in-flight messages whose {@link AssignmentKeys key} is attached to the client's assignment. */
+    List<UnackedRange> rangesOfAssignment(String clientId, int assignment) {
+        return rangesByAssignment.getOrDefault(new Assignment(clientId, assignment), Set.of()).stream()
+                .filter(range -> range.state == UnackedRange.State.IN_FLIGHT)
+                .toList();
     }
 
     /** Returns a copy, so the caller may change leases while it iterates. */

@@ -82,6 +82,7 @@ public final class LeaseTable {
     }
 
     public final PushLeaseAdjuster pushLeases;
+    public final LostDeliveryDetector lostDeliveries;
 
     private final String group;
     private final int topicId;
@@ -131,6 +132,7 @@ public final class LeaseTable {
         this.deadlines = deadlines;
         this.listener = listener;
         this.pushLeases = new PushLeaseAdjuster(this, index, consumerCrashTracker);
+        this.lostDeliveries = new LostDeliveryDetector(this, index, consumerCrashTracker);
     }
 
     /** Initializes a queue from the replicated progress. Must be called before any other use of that queue. */

@@ -43,7 +43,7 @@ public final class LeasedBatch {
 
     /** Returns the key that identifies the receive request and its retries; 0 if the client never retries a request. */
     long receiveAttemptKey() {
-        return ranges.get(0).lease().receiveAttemptHash();
+        return AssignmentKeys.detach(ranges.get(0).lease().receiveAttemptHash());
     }
 
     void add(LeasedRange range) {

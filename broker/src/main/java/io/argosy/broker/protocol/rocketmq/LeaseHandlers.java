@@ -8,6 +8,7 @@ import io.argosy.broker.api.Delivery;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ReceiveAndAckApi;
 import io.argosy.broker.api.ReceiveAndAckApi.AckRange;
+import io.argosy.broker.api.ReceiveAndAckApi.CacheReport;
 import io.argosy.broker.api.ReceiveAndAckApi.GroupTopic;
 import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
 import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
@@ -26,6 +27,7 @@ import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
+import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
@@ -40,6 +42,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +75,8 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
                 longPollTimeout(context, request),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
-                request.getAttemptId());
+                request.getAttemptId(),
+                cacheReport(context, request));
         // Clients expect this order: status, messages, delivery timestamp.
         receiveAndAckApi.receive(context, decoded, sink.streamingCallback(delivery -> {
             List<ByteString> responses = new ArrayList<>(List.of(RECEIVE_OK));
@@ -99,6 +103,27 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
         return severalBrokers && requested.compareTo(SEVERAL_BROKERS_POLL_MAX) > 0
                 ? SEVERAL_BROKERS_POLL_MAX
                 : requested;
+    }
+
+    private static Optional<CacheReport> cacheReport(CallContext context, ReceiveMessageRequest request) {
+        MessageQueue queue = request.getMessageQueue();
+        if (!PushBatchSizePolicy.revealsCacheSpace(context.language(), context.clientVersion(), context.userAgent())
+                || !request.getAutoRenew()
+                || request.getAttemptId().isEmpty()
+                || queue.getId() >= CacheReport.PROBE) {
+            return Optional.empty();
+        }
+        // The client requests at least 1, and at most the advertised size, which earlier releases set to BATCH_MAX.
+        int size = request.getBatchSize();
+        boolean exact = size > 1
+                && size < PushBatchSizePolicy.BATCH_SIZE_ADVERTISED_TO_CLIENT
+                && size != ReceiveAndPullFieldCodec.BATCH_MAX;
+        return Optional.of(new CacheReport(
+                queue.getId() == PushBatchSizePolicy.CAPACITY_PROBE_QUEUE_ID
+                        ? CacheReport.PROBE
+                        : Math.max(0, queue.getId()),
+                Arrays.hashCode(queue.toByteArray()),
+                exact ? size : CacheReport.UNKNOWN));
     }
 
     private void encodeMessages(ReceiveRequest request, Delivery delivery, List<ByteString> responses) {

@@ -87,7 +87,11 @@ public record Lease(
 
     /** Returns a copy marked as received, so that a lost connection or a failover causes no early redelivery. */
     public Lease withDeliveryConfirmed() {
-        return new Lease(attempt, visibleAtMillis, receiptNonce, clientId, 0, kind, failure);
+        return withReceiveAttemptHash(0);
+    }
+
+    public Lease withReceiveAttemptHash(long hash) {
+        return new Lease(attempt, visibleAtMillis, receiptNonce, clientId, hash, kind, failure);
     }
 
     /** Returns this lease marked as received by its consumer, and extended at least until the given time. */

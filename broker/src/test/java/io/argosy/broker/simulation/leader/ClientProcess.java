@@ -48,6 +48,10 @@ abstract class ClientProcess {
 
     abstract String language();
 
+    String version() {
+        return "5.0.7";
+    }
+
     String userAgent() {
         return language().equals("NODE") ? "grpc-node-js/1.9" : "grpc-java-netty/1.50";
     }
@@ -166,6 +170,7 @@ abstract class ClientProcess {
                             able.get(random.nextInt(able.size())),
                             name,
                             language(),
+                            version(),
                             userAgent(),
                             this::onDisconnected));
             connection.ifPresent(made ->

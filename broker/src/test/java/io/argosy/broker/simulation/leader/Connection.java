@@ -92,6 +92,7 @@ final class Connection {
     private final BrokerProcess broker;
     private final String clientId;
     private final String language;
+    private final String version;
     private final String userAgent;
     private final Runnable onBroken;
     /** Identifies the connection at other replicas. */
@@ -108,12 +109,14 @@ final class Connection {
             BrokerProcess broker,
             String clientId,
             String language,
+            String version,
             String userAgent,
             Runnable onBroken) {
         this.simulation = simulation;
         this.broker = broker;
         this.clientId = clientId;
         this.language = language;
+        this.version = version;
         this.userAgent = userAgent;
         this.onBroken = onBroken;
         simulation.connections().onOpened(this);
@@ -220,7 +223,7 @@ final class Connection {
                                     AuthenticationResult.NONE,
                                     "",
                                     language,
-                                    "5.0.7",
+                                    version,
                                     "",
                                     userAgent,
                                     leader.nanoTime()

@@ -43,6 +43,13 @@ class PlantedBugDetectionTest {
     static List<Fault> faults() {
         return List.of(
                 new Fault(
+                        Rule.FIFO_ORDER,
+                        "a lease is released although the consumer's cache holds its message",
+                        "protocol/rocketmq/LeaseHandlers.java",
+                        "exact ? size : CacheReport.UNKNOWN",
+                        "exact ? 100 : CacheReport.UNKNOWN",
+                        929),
+                new Fault(
                         Rule.SENT_IN_ORDER,
                         "Kafka: an unknown producer may begin at any sequence number",
                         "state/records/IdempotentProducerTable.java",

@@ -21,13 +21,13 @@ import java.util.SplittableRandom;
  * the acknowledgement timeout. A Java client that starts on a FIFO topic processes a response in order and retries
  * failures itself. All others process a response concurrently and negatively acknowledge failures.
  */
-final class PushConsumer extends ReadingClient {
+class PushConsumer extends ReadingClient {
 
     /** The language value that identifies the Argosy Java client. */
     static final String ARGOSY_LANGUAGE = "ARGOSY";
 
     private static final int BATCH_SIZE = 32;
-    private static final long POLL_MILLIS = 10_000;
+    static final long POLL_MILLIS = 10_000;
     private static final int FIFO_ASSIGNMENT_COUNT = 3;
     private static final long PROCESSING_MILLIS_MAX = 1_000;
     private static final int SLOW_MESSAGES_MAX = 3;
@@ -91,7 +91,7 @@ final class PushConsumer extends ReadingClient {
                 : simulation.script().ackTimeoutMillis(group, topic);
     }
 
-    private long leaseMillisMin(String topic) {
+    long leaseMillisMin(String topic) {
         return renewsLeases
                 ? LeaseRenewalTerms.LEASE_DURATION.toMillis()
                 : simulation.script().ackTimeoutMillis(group, topic);
@@ -111,15 +111,18 @@ final class PushConsumer extends ReadingClient {
             simulation.checker().allowLateAcks(name);
         }
         for (String topic : filtersByTopic.keySet()) {
-            int assignments = simulation.isKnownFifoTopic(topic) ? FIFO_ASSIGNMENT_COUNT : 1;
-            for (int i = 0; i < assignments; i++) {
-                int assignment = i;
-                schedule(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttemptId()));
-            }
+            startPolling(topic, simulation.isKnownFifoTopic(topic) ? FIFO_ASSIGNMENT_COUNT : 1);
         }
     }
 
-    private String nextAttemptId() {
+    void startPolling(String topic, int assignments) {
+        for (int i = 0; i < assignments; i++) {
+            int assignment = i;
+            schedule(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttemptId()));
+        }
+    }
+
+    String nextAttemptId() {
         return name + "-" + ++receiveAttemptCount;
     }
 
@@ -163,7 +166,8 @@ final class PushConsumer extends ReadingClient {
             if (consumesInOrder) {
                 processInOrder(topic, messages, 0, 1);
             } else {
-                messages.forEach(message -> process(topic, message));
+                messages.forEach(
+                        message -> process(topic, message, () -> renewer(topic).remove(message)));
             }
         } else if (code == Code.MESSAGE_NOT_FOUND) {
             poll(topic, assignment, attempt);
@@ -181,12 +185,11 @@ final class PushConsumer extends ReadingClient {
         return (millis / 2 + random.nextLong(millis + 1)) * VirtualTime.MILLI;
     }
 
-    private void process(String topic, Message message) {
+    void process(String topic, Message message, Runnable finished) {
         if (simulation.shouldConsumerCrashOn(idOf(message))) {
             simulation.crashOnMessage(this, idOf(message));
             return;
         }
-        Runnable finished = () -> renewer(topic).remove(message);
         schedule(processingNanos(message), () -> {
             if (simulation.shouldConsumerFailOn(idOf(message))) {
                 simulation.checker().onNack(name, idOf(message), receiptHandleOf(message));

@@ -11,12 +11,12 @@ import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
+import io.argosy.wire.protocol.PushBatchSizePolicy;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -149,7 +149,7 @@ abstract class ReadingClient extends ClientProcess {
         call(
                 "ReceiveMessage",
                 request.setGroup(resource(group))
-                        .setMessageQueue(MessageQueue.newBuilder()
+                        .setMessageQueue(request.getMessageQueue().toBuilder()
                                 .setTopic(resource(topic))
                                 .setId(queueId))
                         .setFilterExpression(tagFilter(filtersByTopic.getOrDefault(topic, "*")))
@@ -160,7 +160,7 @@ abstract class ReadingClient extends ClientProcess {
                 responses -> {
                     responseIsLate = responseArrivalMillis >= stopsMillis - LATE_RESPONSE_MILLIS
                             || simulation.time().millis() >= stopsMillis - NETWORK_DELAY_MILLIS;
-                    if (isSuccessfulPoll(responses)) {
+                    if (isSuccessfulPoll(responses) && queueId != PushBatchSizePolicy.CAPACITY_PROBE_QUEUE_ID) {
                         simulation.checker().onPolled(name, topic, polledMillis, responseArrivalMillis);
                     }
                     heard.accept(responses);

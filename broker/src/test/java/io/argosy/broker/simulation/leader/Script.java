@@ -493,6 +493,11 @@ record Script(
             };
         }
 
+        /** True for a fifth of the seeds of each theme. */
+        private boolean hasCachingConsumers() {
+            return seed / 32 % 5 == 4;
+        }
+
         private void addConsumers() {
             int number = 0;
             boolean filters = scenario == Scenario.FILTERS || (scenario != Scenario.PRIORITY && random.nextInt(3) == 0);
@@ -514,14 +519,22 @@ record Script(
                             (simulation, random) -> simulation.startConsumer(
                                     name,
                                     (called, more) -> (push
-                                                    ? new PushConsumer(
-                                                            simulation,
-                                                            called,
-                                                            group.name,
-                                                            java.util.Map.of(topic.name, tags),
-                                                            language,
-                                                            work,
-                                                            more)
+                                                    ? hasCachingConsumers()
+                                                            ? new CachingPushConsumer(
+                                                                    simulation,
+                                                                    called,
+                                                                    group.name,
+                                                                    java.util.Map.of(topic.name, tags),
+                                                                    work,
+                                                                    more)
+                                                            : new PushConsumer(
+                                                                    simulation,
+                                                                    called,
+                                                                    group.name,
+                                                                    java.util.Map.of(topic.name, tags),
+                                                                    language,
+                                                                    work,
+                                                                    more)
                                                     : new SimpleConsumer(
                                                             simulation,
                                                             called,

@@ -22,7 +22,9 @@ import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
 import io.argosy.server.session.TelemetryStreamHandler;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.protocol.PushBatchSizePolicy;
 import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.GrpcClientType;
 import io.argosy.wire.route.RouteEncoder;
@@ -137,10 +139,15 @@ public final class RouteAndHeartbeatHandler {
                                 List.of(request.getTopic().getName()),
                                 List.of()))
                 && !rejectIfResponseMemoryFull(call)) {
+            ClientHeaders client = call.headers();
+            boolean probesCapacity = PushBatchSizePolicy.revealsCacheSpace(
+                    client.language(), client.clientVersion(), client.userAgent());
             routes.runWhenRouteIsFresh(
                     request.getTopic(),
                     () -> respond(
-                            call, routes.queryAssignment(request.getTopic(), call.namespace(), clientTypeOf(call))));
+                            call,
+                            routes.queryAssignment(
+                                    request.getTopic(), call.namespace(), clientTypeOf(call), probesCapacity)));
         }
     }
 

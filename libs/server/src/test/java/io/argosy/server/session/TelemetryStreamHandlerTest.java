@@ -625,7 +625,7 @@ final class TelemetryStreamHandlerTest {
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.onTermination(ClientHeaders.of(headers));
 
-        TestStream late = new TestStream(channel, "c1", "", "GO").send(PRODUCER_SETTINGS);
+        TestStream late = new TestStream("c1").send(PRODUCER_SETTINGS);
 
         assertThat(late.awaitResponse(0).hasSettings()).isTrue();
         assertThat(late.finalStatus.join().isOk()).isTrue();

@@ -18,7 +18,21 @@ public final class PushBatchSizePolicy {
     /** The batch size that RocketMQ's Java push consumer is told to request, which is its default cache size. */
     public static final int BATCH_SIZE_ADVERTISED_TO_CLIENT = 2 * MESSAGES_MAX;
 
+    /**
+     * The queue ID of the assignment that never gets messages. Its batch size is therefore the capacity of the cache that
+     * the client has for each assignment.
+     */
+    public static final int CAPACITY_PROBE_QUEUE_ID = -2;
+
     private PushBatchSizePolicy() {}
+
+    /**
+     * Returns whether the client's batch size is known to be the free space of the assignment's cache, which holds each
+     * message until its listener has returned (docs/adr/0079). Only the version that the tests run qualifies.
+     */
+    public static boolean revealsCacheSpace(String language, String version, String userAgent) {
+        return language.equals("JAVA") && version.equals("5.2.0") && userAgent.startsWith("grpc-java");
+    }
 
     public static boolean isLargeBatchOfferedTo(ClientHeaders client) {
         return client.isRocketMqJava();

@@ -15,6 +15,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.PushBatchSizePolicy;
 import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
@@ -168,11 +169,22 @@ public final class RouteEncoder {
      * assignments per broker group, regardless of its queue count, so that its message groups are consumed in parallel.
      *
      * <p>RocketMQ's Java client polls on each of its connections. Its assignments do not omit unresponsive replicas,
-     * because the other assignments get the messages meanwhile.
+     * because the other assignments get the messages meanwhile, and only an unchanged assignment can reveal a lost delivery.
      *
      * @param namespace the client's namespace, as in {@link #queryRoute}
      */
     public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, GrpcClientType caller) {
+        return queryAssignment(topic, namespace, caller, false);
+    }
+
+    /**
+     * Like {@link #queryAssignment(Resource, String, GrpcClientType)}.
+     *
+     * @param probesCapacity whether to add {@link PushBatchSizePolicy#CAPACITY_PROBE_QUEUE_ID} for each broker group that
+     *     can fail over
+     */
+    public QueryAssignmentResponse queryAssignment(
+            Resource topic, String namespace, GrpcClientType caller, boolean probesCapacity) {
         List<TopicQueues> placements = queuesPerBrokerGroup(topic.getName(), caller);
         if (placements.isEmpty()) {
             return QueryAssignmentResponse.newBuilder()
@@ -192,6 +204,11 @@ public final class RouteEncoder {
                 response.addAssignments(Assignment.newBuilder()
                         .setMessageQueue(encodeQueue(told, place, brokers.get(poll % brokers.size()))
                                 .setId(polls == 1 ? ANY_QUEUE : poll)));
+            }
+            if (probesCapacity && group.replicas().size() > 1) {
+                response.addAssignments(Assignment.newBuilder()
+                        .setMessageQueue(encodeQueue(told, place, brokers.get(0))
+                                .setId(PushBatchSizePolicy.CAPACITY_PROBE_QUEUE_ID)));
             }
         }
         return response.build();

@@ -135,6 +135,16 @@ final class RouteEncoderTest {
     }
 
     @Test
+    void capacityProbeIsAssignedOnlyInBrokerGroupsThatCanFailOver() {
+        Resource topic = Resource.newBuilder().setName("%DLQ%g").build();
+        RouteEncoder encoder = encoder(List.of(singleReplicaGroup("g1", true, false), leaderlessGroup(3)));
+
+        assertThat(encoder.queryAssignment(topic, "", GrpcClientType.JAVA, true).getAssignmentsList())
+                .extracting(assignment -> assignment.getMessageQueue().getId())
+                .containsExactly(-1, 0, 1, 2, -2);
+    }
+
+    @Test
     void javaConsumerPollsThreeBrokersWhicheverReplicasAreLive() {
         Resource topic = Resource.newBuilder().setName("%DLQ%g").build();
         QueryAssignmentResponse healthy =
