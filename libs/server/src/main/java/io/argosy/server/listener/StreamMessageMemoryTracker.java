@@ -35,6 +35,10 @@ final class StreamMessageMemoryTracker {
     private long reservedBytes;
     private int withheldWindowBytes;
     private boolean closed;
+
+    /** The number of messages that have arrived completely, which identifies the current one. */
+    private long messageNumber;
+
     private Optional<Runnable> cancelAbortTimer = Optional.empty();
     private Optional<ByteBudget.PendingReservation> pendingReservation = Optional.empty();
     private Optional<ScheduledFuture<?>> timeout = Optional.empty();
@@ -82,7 +86,7 @@ final class StreamMessageMemoryTracker {
                 at += here;
                 remainingBytes -= here;
                 if (remainingBytes == 0) {
-                    release();
+                    onMessageEnd();
                 }
                 continue;
             }
@@ -115,9 +119,10 @@ final class StreamMessageMemoryTracker {
             reservedBytes = bytes;
             return;
         }
+        long message = messageNumber;
         Optional<ByteBudget.PendingReservation> asked = unsolicited || bytes > bytesMax
                 ? Optional.empty()
-                : budget.reserveAsync(bytes, () -> eventLoop.execute(() -> onAdmitted(bytes)));
+                : budget.reserveAsync(bytes, () -> eventLoop.execute(() -> onAdmitted(message, bytes)));
         if (asked.isEmpty()) {
             closed = true;
             streamControl.end();
@@ -127,17 +132,31 @@ final class StreamMessageMemoryTracker {
         timeout = Optional.of(eventLoop.schedule(this::onTimeout, TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
-    private void onAdmitted(long bytes) {
-        if (closed) {
+    /** A message that fits into an enlarged flow-control window can arrive completely while it waits for memory. */
+    private void onMessageEnd() {
+        messageNumber++;
+        if (pendingReservation.isPresent()) {
+            pendingReservation.get().cancel();
+            endWait();
+        }
+        release();
+    }
+
+    private void onAdmitted(long message, long bytes) {
+        if (closed || message != messageNumber) {
             budget.release(bytes);
             return;
         }
+        reservedBytes = bytes;
+        endWait();
+    }
+
+    private void endWait() {
         timeout.ifPresent(timer -> timer.cancel(false));
         pendingReservation = Optional.empty();
-        reservedBytes = bytes;
         int kept = withheldWindowBytes;
         withheldWindowBytes = 0;
-        streamControl.resume(kept);
+        eventLoop.execute(() -> streamControl.resume(kept)); // Resuming flushes, which must not interrupt a frame.
     }
 
     private void onTimeout() {
