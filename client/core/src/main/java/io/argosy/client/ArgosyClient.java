@@ -108,9 +108,7 @@ public final class ArgosyClient implements AutoCloseable {
      * topic's route is not cached.
      */
     public List<QueueRef> queues(String topic) {
-        return route(topic, settings.requestTimeout()).queues().stream()
-                .map(Partitioner::toQueueRef)
-                .toList();
+        return route(topic).queues().stream().map(Partitioner::toQueueRef).toList();
     }
 
     /**
@@ -220,8 +218,8 @@ public final class ArgosyClient implements AutoCloseable {
         openResources.remove(user);
     }
 
-    TopicRoute route(String topic, Duration timeout) {
-        return await(link.route(topic, timeout));
+    TopicRoute route(String topic) {
+        return await(link.route(topic));
     }
 
     /** Blocks until the future completes. Must not be called on a network thread, which has to deliver the response. */
@@ -344,6 +342,7 @@ public final class ArgosyClient implements AutoCloseable {
         /**
          * Sets the timeout for a single request to a single server. The default is 3 s. During a leader election,
          * servers delay their responses for up to 2.5 s, so a shorter timeout makes requests fail during elections.
+         * After a timeout, the next attempt gets twice this time, and later attempts three times.
          */
         public Builder requestTimeout(Duration timeout) {
             requestTimeout = ArgumentChecks.requirePositive(timeout, "requestTimeout");

@@ -352,6 +352,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         final QueueRef queue;
         long position;
         long nextFetchOffset;
+        int consecutiveFailures;
         /**
          * Whether {@link #position} is invalid because the broker group was restored or recreated. A lookup of the new
          * position is then in progress.
@@ -591,6 +592,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             pendingFetch = null;
             switch (response.code()) {
                 case Code.OK_VALUE -> {
+                    consecutiveFailures = 0;
                     for (FetchedMessageRange range : response.ranges()) {
                         BufferedRange buffered = new BufferedRange(range);
                         buffer.add(buffered);
@@ -613,7 +615,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     if (failure.kind() == CallFailure.Kind.REFUSED) {
                         onFetchFailed(failure);
                     } else {
-                        fetchLater(SHORT_RETRY_MILLIS);
+                        fetchLater(link.backoffMillis(++consecutiveFailures, failure));
                     }
                 }
             }
@@ -801,6 +803,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                         status, "reading " + queue + " at offset " + nextFetchOffset));
                 return;
             }
+            consecutiveFailures = 0;
             // The server skips filtered and deleted messages, and returns the offset at which to continue.
             nextFetchOffset = Math.max(nextFetchOffset, next);
             if (buffer.isEmpty()) {
@@ -819,7 +822,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             if (failure.kind() == CallFailure.Kind.REFUSED || failure.kind() == CallFailure.Kind.CLOSED) {
                 onFetchFailed(failure);
             } else {
-                fetchLater(SHORT_RETRY_MILLIS);
+                fetchLater(link.backoffMillis(++consecutiveFailures, failure));
             }
         }
 

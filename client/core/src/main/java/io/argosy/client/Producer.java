@@ -394,15 +394,17 @@ public final class Producer implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        TopicRoute route = client.route(name, routeTimeout());
+        TopicRoute route = ArgosyClient.await(route(name));
         TopicSendBacklogs queues = backlogsByTopic.computeIfAbsent(name, topic -> batchSender.newTopicBacklogs(route));
         route.brokerGroups().forEach(sessions::ensureSession);
         return queues;
     }
 
-    /** Returns the timeout of a route lookup. With a timeout of zero, no lookup would ever be sent. */
-    private Duration routeTimeout() {
-        return options.maxBlock().isZero() ? client.link().settings().requestTimeout() : options.maxBlock();
+    /** Looks up a route within {@code maxBlock}, unless that is zero, with which no lookup would ever be sent. */
+    private CompletableFuture<TopicRoute> route(String topic) {
+        return options.maxBlock().isZero()
+                ? client.link().route(topic)
+                : client.link().route(topic, options.maxBlock());
     }
 
     private void onRouteUpdate(TopicRoute route) {
@@ -423,7 +425,7 @@ public final class Producer implements AutoCloseable {
      */
     @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
     private void openSessions(String topic) {
-        client.link().route(topic, routeTimeout()).whenComplete((route, failure) -> {
+        route(topic).whenComplete((route, failure) -> {
             if (failure == null) {
                 route.brokerGroups().forEach(sessions::ensureSession);
             } else if (!closed) {
@@ -571,7 +573,7 @@ public final class Producer implements AutoCloseable {
          * and transactional messages use separate requests, and each kind may always have one in flight.
          *
          * <p>Messages that accumulate in the meantime are sent in larger batches, with many queues in one request. Use
-         * higher limits for a distant cluster, and lower limits for a busy one.
+         * higher limits for a distant cluster. The producer lowers the byte limit while requests take over a second.
          *
          * @param requestsMax the maximum number of requests; the default is 8
          * @param bytesMax the maximum total size in bytes, which one request may exceed; the default is 4 MiB

@@ -321,8 +321,7 @@ public final class PullConsumer implements AutoCloseable {
      * request about the queue is sent.
      */
     private void requireQueueInRoute(QueueRef queue) {
-        Collection<String> groups =
-                client.route(queue.topic(), link.settings().requestTimeout()).brokerGroups();
+        Collection<String> groups = client.route(queue.topic()).brokerGroups();
         if (!groups.contains(queue.group())) {
             throw new ArgosyException.Refused("topic " + queue.topic() + " has no queue in group " + queue.group(), 0);
         }

@@ -149,7 +149,7 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     private void start(String topic) {
-        link.route(topic, link.settings().requestTimeout()).whenComplete((route, failure) -> {
+        link.route(topic).whenComplete((route, failure) -> {
             if (failure == null) {
                 onRouteUpdate(route);
             } else if (!closed) {
@@ -195,6 +195,7 @@ public final class PushConsumer implements AutoCloseable {
         private int reservedCacheSlots;
         private int reservedBytes;
         private long requestedAtNanos;
+        private int consecutiveFailures;
 
         /** Whether the last receive request failed because its broker group does not have the topic. */
         private boolean topicMissing;
@@ -250,6 +251,7 @@ public final class PushConsumer implements AutoCloseable {
             List<ReceivedMessage> messages = result.messages();
             long bytes = messages.stream().mapToLong(LeasedRange::cacheBytes).sum();
             topicMissing = false;
+            consecutiveFailures = 0;
             if (!messages.isEmpty()) {
                 attemptId = UUID.randomUUID().toString();
                 if (messages.get(0).priority().isPresent()) {
@@ -298,13 +300,14 @@ public final class PushConsumer implements AutoCloseable {
             } else if (!soon) {
                 log.warn("cannot receive topic={}: {}", topic, failure.getMessage());
             }
+            long delayMillis = soon ? link.backoffMillis(++consecutiveFailures, failure) : LONG_RETRY_MILLIS;
             if (soon && !prefetch.hasWaiters()) {
                 // Keep the size of the request, so that the broker can resend all messages of a lost response.
-                link.trySchedule(SHORT_RETRY_MILLIS, () -> receive(reservedCacheSlots));
+                link.trySchedule(delayMillis, () -> receive(reservedCacheSlots));
                 return;
             }
             prefetch.onReceived(reservedCacheSlots, reservedBytes, 0, 0);
-            link.trySchedule(soon ? SHORT_RETRY_MILLIS : LONG_RETRY_MILLIS, this::requestNext);
+            link.trySchedule(delayMillis, this::requestNext);
         }
     }
 

@@ -126,6 +126,7 @@ public final class SimpleConsumer implements AutoCloseable {
 
         private volatile String topic = "";
         private final AtomicInteger emptyReceives = new AtomicInteger();
+        private final AtomicInteger failures = new AtomicInteger();
 
         private PendingReceive(int messagesMax, Duration invisibleDuration) {
             this.messagesMax = messagesMax;
@@ -203,7 +204,8 @@ public final class SimpleConsumer implements AutoCloseable {
                 return;
             }
             boolean again = reason.retryable() && link.nanoTime() - deadlineNanos < RETRY_GRACE_AFTER_DEADLINE_NANOS;
-            if (!again || !link.trySchedule(RECEIVE_RETRY_DELAY_MILLIS, this::sendRequest)) {
+            long delayMillis = link.backoffMillis(failures.incrementAndGet(), failure);
+            if (!again || !link.trySchedule(delayMillis, this::sendRequest)) {
                 result.completeExceptionally(reason);
             }
         }
@@ -278,9 +280,8 @@ public final class SimpleConsumer implements AutoCloseable {
 
     /** Returns every pair of subscribed topic and broker group, in a fixed order. The list is never empty. */
     private CompletableFuture<List<ReceiveTarget>> receiveTargets() {
-        List<CompletableFuture<TopicRoute>> routes = filtersByTopic.keySet().stream()
-                .map(topic -> link.route(topic, link.settings().requestTimeout()))
-                .toList();
+        List<CompletableFuture<TopicRoute>> routes =
+                filtersByTopic.keySet().stream().map(topic -> link.route(topic)).toList();
         return CompletableFuture.allOf(routes.toArray(CompletableFuture[]::new)).thenApply(known -> {
             List<ReceiveTarget> locations = new ArrayList<>();
             for (CompletableFuture<TopicRoute> future : routes) {

@@ -24,7 +24,7 @@ final class BrokerGroupReplicas {
      * <p>With a lower limit, a slowly starting broker group would count as down. Its messages would then be resent to
      * another broker group, and could be duplicated.
      */
-    private static final int FAILED_LOOKUPS_MAX = 10;
+    private static final int FAILED_LOOKUPS_MAX = 12;
 
     /**
      * How long the broker group may have no leader before the client assumes that it has lost its majority. Counting

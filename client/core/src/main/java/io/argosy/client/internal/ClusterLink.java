@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.client.internal.FailoverCall.Spec;
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatch;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
@@ -22,6 +23,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's access to one cluster: its timer, connections, routes, leader tracking and unary RPCs with failover.
@@ -30,6 +32,9 @@ import java.util.random.RandomGenerator;
 public final class ClusterLink implements AutoCloseable {
     private static final long INITIAL_BACKOFF_MILLIS = 10;
     private static final long BACKOFF_MILLIS_MAX = 200;
+    private static final long INITIAL_BUSY_BACKOFF_MILLIS = 50;
+    private static final long BUSY_BACKOFF_MILLIS_MAX = 1_600;
+    private static final int REQUEST_TIMEOUTS_PER_ATTEMPT_MAX = 3;
 
     private final ClientSettings settings;
     private final ClientScheduler scheduler;
@@ -121,8 +126,24 @@ public final class ClusterLink implements AutoCloseable {
      * that clients do not retry in lockstep.
      */
     public long backoffMillis(int round) {
-        long full = Math.min(BACKOFF_MILLIS_MAX, INITIAL_BACKOFF_MILLIS << Math.min(round, 10));
+        return backoffMillis(round, INITIAL_BACKOFF_MILLIS, BACKOFF_MILLIS_MAX);
+    }
+
+    /** Like {@link #backoffMillis(int)}, but longer if the server has reported that it has too many requests. */
+    public long backoffMillis(int round, @Nullable CallFailure cause) {
+        return cause != null && cause.code() == Code.TOO_MANY_REQUESTS_VALUE
+                ? backoffMillis(round, INITIAL_BUSY_BACKOFF_MILLIS, BUSY_BACKOFF_MILLIS_MAX)
+                : backoffMillis(round);
+    }
+
+    private long backoffMillis(int round, long initialMillis, long millisMax) {
+        long full = Math.min(millisMax, initialMillis << Math.min(round, 10));
         return full / 2 + random.nextLong(full / 2 + 1);
+    }
+
+    /** Returns the timeout of an attempt. It grows after timeouts, because a slow server would otherwise finish none. */
+    Duration attemptTimeout(int earlierTimeouts) {
+        return settings.requestTimeout().multipliedBy(Math.min(REQUEST_TIMEOUTS_PER_ATTEMPT_MAX, earlierTimeouts + 1));
     }
 
     CallOptions callOptionsWithDeadline(Duration time) {
@@ -321,6 +342,22 @@ public final class ClusterLink implements AutoCloseable {
     /** Returns the topic's route, which is then cached and refreshed every 30 s. Fails with a {@link CallFailure}. */
     public CompletableFuture<TopicRoute> route(String topic, Duration timeout) {
         return routes.route(topic, timeout);
+    }
+
+    /**
+     * Returns the topic's route to a caller that has no deadline. If all endpoints refuse the connection, the lookup
+     * fails after one request timeout. Otherwise it gets three more, because a new process on a busy host can need
+     * seconds for its first connection.
+     */
+    public CompletableFuture<TopicRoute> route(String topic) {
+        return route(topic, settings.requestTimeout()).exceptionallyCompose(thrown -> {
+            boolean mayBeSlow = CallFailure.unwrap(thrown) instanceof CallFailure failure
+                    && failure.kind() == CallFailure.Kind.NOT_REACHABLE
+                    && !settings.accessPoints().stream().allMatch(connections::isDown);
+            return mayBeSlow
+                    ? route(topic, settings.requestTimeout().multipliedBy(3))
+                    : CompletableFuture.failedFuture(thrown);
+        });
     }
 
     /**

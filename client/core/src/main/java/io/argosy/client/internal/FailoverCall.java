@@ -38,6 +38,7 @@ final class FailoverCall<Q, R> {
     private final ResponseCallback<R> callback;
     private final Set<HostPort> triedServers = new HashSet<>(4);
     private int retryRound;
+    private int timeouts;
     private boolean outcomeUnknown;
     private @Nullable CallFailure lastFailure;
 
@@ -63,7 +64,7 @@ final class FailoverCall<Q, R> {
             if (server.isPresent()) {
                 triedServers.add(server.get());
                 Duration left = Duration.ofNanos(leftNanos);
-                Duration timeout = link.settings().requestTimeout();
+                Duration timeout = link.attemptTimeout(timeouts);
                 new Attempt(server.get(), left.compareTo(timeout) < 0 ? left : timeout).start();
             } else {
                 triedServers.clear();
@@ -74,7 +75,7 @@ final class FailoverCall<Q, R> {
 
     private void retryLater() {
         long leftNanos = Math.max(0, deadlineNanos - link.nanoTime());
-        link.schedule(Math.min(leftNanos, link.backoffMillis(retryRound++) * 1_000_000), this::attempt);
+        link.schedule(Math.min(leftNanos, link.backoffMillis(retryRound++, lastFailure) * 1_000_000), this::attempt);
     }
 
     /** Uses the timer thread, so that the callback does not run inside the method that starts the RPC. */
@@ -110,7 +111,13 @@ final class FailoverCall<Q, R> {
 
         /** Abandons this attempt, because the server is unresponsive and another replica has become the leader. */
         private void abandon() {
-            call.cancel(Status.CANCELLED.withDescription("another replica is the leader"));
+            // If the leader itself has timed out, this replica is probably just waiting for it.
+            boolean leaderIsSlow = timeouts > 0
+                    && spec.target instanceof RequestTarget.Group group
+                    && link.leader(group.name()).filter(triedServers::contains).isPresent();
+            if (!leaderIsSlow) {
+                call.cancel(Status.CANCELLED.withDescription("another replica is the leader"));
+            }
         }
 
         @Override
@@ -162,6 +169,9 @@ final class FailoverCall<Q, R> {
         }
 
         private void onTransportError(Status status) {
+            if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                timeouts++;
+            }
             if (lastFailure == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
                 // Record this error for the final report. A timeout does not replace an earlier error, which usually
                 // says more about the cause.

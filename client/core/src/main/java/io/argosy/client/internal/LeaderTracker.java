@@ -28,15 +28,15 @@ import org.slf4j.LoggerFactory;
  * to be broken. Meanwhile, requests go to any other replica, which holds them until there is a leader.
  *
  * <p>If a server is unresponsive, the other replicas are asked whether it is still the leader
- * ({@link UnresponsiveLeaderDetector}). Each broker group is also polled every 5 s, to detect membership and leader
- * changes that break no connection.
+ * ({@link UnresponsiveLeaderDetector}). Each broker group is also polled every 2 s, to detect membership and leader
+ * changes that break no connection. A client that has only long polls in flight notices a frozen leader this way.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class LeaderTracker {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTracker.class);
 
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
     private static final long INITIAL_SEARCH_BACKOFF_MILLIS = 20;
     private static final long SEARCH_BACKOFF_MILLIS_MAX = 500;
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(500);
@@ -60,7 +60,15 @@ final class LeaderTracker {
         this.link = link;
         this.signer = signer;
         this.unresponsiveLeaderDetector = new UnresponsiveLeaderDetector(link, this);
-        link.schedulePeriodic(CHECK_INTERVAL, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
+        link.schedulePeriodic(CHECK_INTERVAL, this::pollLeaders);
+    }
+
+    private void pollLeaders() {
+        for (BrokerGroupReplicas group : groups.values()) {
+            if (!groupsAwaitingLeaderLookup.contains(group.name())) {
+                lookUpLeader(group, 0, false);
+            }
+        }
     }
 
     private BrokerGroupReplicas replicasOf(String name) {
@@ -180,14 +188,18 @@ final class LeaderTracker {
         HostPort server = link.connections().isBroken(known.get())
                 ? link.pickServer(RequestTarget.ANY_SERVER, Set.of()).orElse(known.get())
                 : known.get();
+        long startNanos = link.nanoTime();
         describeCluster(server, DESCRIBE_TIMEOUT)
                 .thenAccept(cluster -> updateLeaders(cluster, group, server))
                 .whenComplete((learned, failure) -> {
+                    // A server that responds to other requests is only slow.
+                    boolean unresponsive =
+                            failure != null && !unresponsiveLeaderDetector.hasRespondedSince(server, startNanos);
                     if (group.replicas().contains(server)) {
                         group.recordLeaderLookup(
-                                failure != null && !link.connections().isBroken(server));
+                                unresponsive && !link.connections().isBroken(server));
                     }
-                    if (failure != null) {
+                    if (unresponsive) {
                         group.invalidateLeader(server);
                     }
                     if (search) {

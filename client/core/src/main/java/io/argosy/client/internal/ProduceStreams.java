@@ -52,6 +52,9 @@ public final class ProduceStreams implements AutoCloseable {
     private final Map<HostPort, Stream> streams = new HashMap<>();
     private boolean closed;
 
+    /** The number of streams that have timed out since a server last stored a batch within the request timeout. */
+    private int timeouts;
+
     public ProduceStreams(ClusterLink link, RequestHeaderSigner signer) {
         this.link = link;
         this.signer = signer;
@@ -172,7 +175,6 @@ public final class ProduceStreams implements AutoCloseable {
          */
         private long correlationId;
 
-        private long sentNanos;
         private long retryAtNanos;
 
         PendingBatch(OutgoingBatch outgoing, SealedBatch batch, long nowNanos) {
@@ -209,7 +211,7 @@ public final class ProduceStreams implements AutoCloseable {
 
     private void backOff(PendingBatch delivery) {
         delivery.triedServers.clear();
-        long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.retryRound++));
+        long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.retryRound++, delivery.lastFailure));
         delivery.retryAtNanos = link.nanoTime() + waitNanos;
         timeoutCheck.scheduleWithin(waitNanos);
     }
@@ -242,7 +244,7 @@ public final class ProduceStreams implements AutoCloseable {
     /** Fails expired batches, resends those that are due, and closes streams whose server is unresponsive. */
     private synchronized long checkBatchTimeoutsAndRetries() {
         long now = link.nanoTime();
-        long timeoutNanos = link.settings().requestTimeout().toNanos();
+        long timeoutNanos = link.attemptTimeout(timeouts).toNanos();
         List<PendingBatch> due = new ArrayList<>();
         long nextNanos = CHECK_INTERVAL_NANOS;
         for (PendingBatch delivery : List.copyOf(pendingBatches)) {
@@ -285,7 +287,9 @@ public final class ProduceStreams implements AutoCloseable {
         if (delivery != null) {
             stream.removeInFlightBatch(delivery);
         }
-        stream.recordResponse();
+        if (stream.inFlight.isEmpty()) {
+            stream.stopUnresponsivenessWatch();
+        }
         if (delivery == null) {
             return Optional.empty(); // The batch has already timed out.
         }
@@ -327,6 +331,9 @@ public final class ProduceStreams implements AutoCloseable {
     private synchronized void onStreamClosed(Stream stream, Status status) {
         streams.remove(stream.server, stream);
         stream.stopUnresponsivenessWatch();
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            timeouts++;
+        }
         List<PendingBatch> carried = List.copyOf(stream.inFlight.values());
         carried.stream()
                 .map(delivery -> delivery.target)
@@ -386,7 +393,6 @@ public final class ProduceStreams implements AutoCloseable {
             for (PendingBatch delivery : together) {
                 delivery.triedServers.add(server);
                 delivery.attempts++;
-                delivery.sentNanos = now;
                 delivery.stream = this;
                 delivery.correlationId = ++lastCorrelationId;
                 inFlight.put(delivery.correlationId, delivery);
@@ -403,11 +409,14 @@ public final class ProduceStreams implements AutoCloseable {
             delivery.retryAtNanos = link.nanoTime();
         }
 
-        void recordResponse() {
-            awaitingResponseSinceNanos = link.nanoTime();
-            if (inFlight.isEmpty()) {
-                stopUnresponsivenessWatch();
+        private void recordResponse(boolean storedBatches) {
+            long now = link.nanoTime();
+            if (storedBatches
+                    && now - awaitingResponseSinceNanos
+                            < link.settings().requestTimeout().toNanos()) {
+                timeouts = 0;
             }
+            awaitingResponseSinceNanos = now;
         }
 
         void stopUnresponsivenessWatch() {
@@ -416,12 +425,11 @@ public final class ProduceStreams implements AutoCloseable {
         }
 
         /**
-         * Returns whether the server seems stuck: it has left a batch unanswered for {@code timeoutNanos}, or has sent
-         * no response at all for that long while one was expected.
+         * Returns whether the server has sent nothing for {@code timeoutNanos} while a response was expected. The age of
+         * a batch does not matter, because resending it would only add to the load of a slow server.
          */
         boolean isUnresponsive(long now, long timeoutNanos) {
-            return (watchedCall.isPresent() && now - awaitingResponseSinceNanos >= timeoutNanos)
-                    || inFlight.values().stream().limit(1).anyMatch(oldest -> now - oldest.sentNanos >= timeoutNanos);
+            return watchedCall.isPresent() && now - awaitingResponseSinceNanos >= timeoutNanos;
         }
 
         /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */
@@ -431,7 +439,10 @@ public final class ProduceStreams implements AutoCloseable {
 
         @Override
         public void onResponse(ProduceResponse response) {
-            link.unresponsiveLeaderDetector().recordResponse(server);
+            // A response without outcomes is a keepalive. It does not show that the server is still the leader.
+            if (response.getOutcomesCount() > 0) {
+                link.unresponsiveLeaderDetector().recordResponse(server);
+            }
             List<Runnable> reports = new ArrayList<>(response.getOutcomesCount());
             List<BatchCallback> stored = new ArrayList<>(response.getOutcomesCount());
             try {
@@ -439,6 +450,7 @@ public final class ProduceStreams implements AutoCloseable {
                     for (ProduceOutcome outcome : response.getOutcomesList()) {
                         ProduceStreams.this.onResult(this, outcome, stored).ifPresent(reports::add);
                     }
+                    recordResponse(!stored.isEmpty());
                 }
             } finally {
                 // Report the batch results collected so far, even if processing a later result threw. Those batches are

@@ -2,7 +2,6 @@ package io.argosy.client.internal;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +22,14 @@ final class UnresponsiveLeaderDetector {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** The interval between checks for an unresponsive leader when the only RPCs in flight are long polls. */
     private static final long LONG_POLL_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long QUERY_INTERVAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** The time without queries about a server after which their interval is short again. */
+    private static final long QUERY_INTERVAL_RESET_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** The last time that another replica was asked about a server, and the wait before the next time. */
+    private record Query(long sentNanos, long intervalNanos) {}
 
     /** An RPC in flight, which is canceled if its server is unresponsive and no longer the leader. */
     static final class WatchedCall {
@@ -48,6 +55,7 @@ final class UnresponsiveLeaderDetector {
     // The RPCs in flight that are being watched. Guarded by this object's monitor.
     private final Set<WatchedCall> watchedCalls = new LinkedHashSet<>();
     private final Map<HostPort, Long> lastResponseNanos = new HashMap<>();
+    private final Map<HostPort, Query> lastQueries = new HashMap<>();
 
     UnresponsiveLeaderDetector(ClusterLink link, LeaderTracker leaders) {
         this.link = link;
@@ -81,17 +89,20 @@ final class UnresponsiveLeaderDetector {
         lastResponseNanos.put(server, link.nanoTime());
     }
 
+    synchronized boolean hasRespondedSince(HostPort server, long nanos) {
+        return lastResponseNanos.getOrDefault(server, nanos) - nanos > 0;
+    }
+
     synchronized void unwatch(WatchedCall call) {
         watchedCalls.remove(call);
     }
 
     private long checkOverdueCalls() {
         List<WatchedCall> silent = overdueCalls();
-        Set<HostPort> asked = new HashSet<>();
         for (WatchedCall call : silent) {
             if (leaders.hasOtherLeader(call.group, call.server)) {
                 removeCallsToServer(call.server).forEach(watchedCall -> watchedCall.onAbandon.run());
-            } else if (!call.longPoll && asked.add(call.server)) {
+            } else if (!call.longPoll && tryStartQuery(call.server)) {
                 leaders.queryOtherReplicas(call.group, call.server);
             }
         }
@@ -102,6 +113,20 @@ final class UnresponsiveLeaderDetector {
                             ? LONG_POLL_CHECK_INTERVAL_NANOS
                             : CHECK_INTERVAL_NANOS;
         }
+    }
+
+    /** Spaces the queries about a server further and further apart, because all clients of a slow leader send them. */
+    private synchronized boolean tryStartQuery(HostPort server) {
+        long now = link.nanoTime();
+        Query last = lastQueries.get(server);
+        if (last != null && now - last.sentNanos < last.intervalNanos) {
+            return false;
+        }
+        long intervalNanos = last == null || now - last.sentNanos >= QUERY_INTERVAL_RESET_NANOS
+                ? CHECK_INTERVAL_NANOS
+                : Math.min(QUERY_INTERVAL_NANOS_MAX, last.intervalNanos * 5 / 4);
+        lastQueries.put(server, new Query(now, intervalNanos));
+        return true;
     }
 
     /** Returns the calls whose server has not responded for too long. */

@@ -330,6 +330,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     private final class Request implements InFlightLimiter.Request {
         private final List<LabeledBatch> batches = new ArrayList<>(1);
+        private final long sentNanos = link.nanoTime();
         private long sizeBytes;
         private int pendingBatchCount;
 
@@ -397,7 +398,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         if (next != null) {
             readyTopics.add(topic);
         }
-        topic.lastSentNanos = link.nanoTime();
+        topic.lastSentNanos = request.sentNanos;
         request.pendingBatchCount = request.batches.size();
         return request;
     }
@@ -560,6 +561,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         request.pendingBatchCount--;
         if (request.pendingBatchCount == 0) {
             limiter.releaseRequest(this);
+            limiter.recordLatency(request.sizeBytes, request.sentNanos, link.nanoTime());
         }
         limiter.releaseBytes(batch.sizeBytes());
     }

@@ -207,6 +207,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private final OrderedLane lane;
         private final List<OrderedMessage> sends;
         private final long sizeBytes;
+        private final long sentNanos = link.nanoTime();
         private final long deadlineNanos;
         private final List<OrderedMessage> sendsToRetry = new ArrayList<>(0);
 
@@ -553,6 +554,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         runLockedThenSendReady(() -> {
             limiter.releaseBytes(request.sizeBytes);
             limiter.releaseRequest(this);
+            limiter.recordLatency(request.sizeBytes, request.sentNanos, link.nanoTime());
             lane.fifoQueueCount = request.newFifoQueueCount;
             if (closed) {
                 lane.topic.pendingMessages -= request.sendsToRetry.size();

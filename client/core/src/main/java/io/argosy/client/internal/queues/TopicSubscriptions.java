@@ -109,7 +109,7 @@ public final class TopicSubscriptions {
             return CompletableFuture.allOf();
         }
         lastPollNanos = link.nanoTime();
-        CompletableFuture<Void> subscribed = link.route(topic, link.settings().requestTimeout())
+        CompletableFuture<Void> subscribed = link.route(topic)
                 .thenCompose(route -> CompletableFuture.allOf(createPollers(route).stream()
                         .map(QueueAssignmentPoller::start)
                         .toArray(CompletableFuture<?>[]::new)));

@@ -2,6 +2,8 @@ package io.argosy.client.internal.send;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -10,10 +12,16 @@ import java.util.concurrent.locks.ReentrantLock;
  * Otherwise, requests that are being retried against a failed broker group would use up the limit and block the other
  * senders.
  *
+ * <p>The byte limit adapts to the cluster: a slow request halves it, and fast requests restore it. Under overload,
+ * messages thus wait in the producer's buffer, and not in the broker's memory.
+ *
  * <p>One lock guards this object and the state of all senders. It is held only for a few list operations; network calls
  * and user code run outside it.
  */
 public final class InFlightLimiter {
+
+    private static final long SLOW_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long REDUCED_BYTES_MIN = 64 << 10;
 
     /** A request that is built while the limiter's lock is held, and sent after that lock is released. */
     public interface Request {
@@ -49,10 +57,13 @@ public final class InFlightLimiter {
     private int nextSourceIndex;
     private int requestsInFlight;
     private long bytesInFlight;
+    private long currentBytesMax;
+    private OptionalLong lastReductionNanos = OptionalLong.empty();
 
     public InFlightLimiter(int requestsMax, long bytesMax) {
         this.requestsMax = requestsMax;
         this.bytesMax = bytesMax;
+        this.currentBytesMax = bytesMax;
     }
 
     public ReentrantLock lock() {
@@ -93,7 +104,7 @@ public final class InFlightLimiter {
         for (int i = 0; i < requestSources.size(); i++) {
             SourceState gate = requestSources.get(nextSourceIndex);
             boolean hasRoom =
-                    (requestsInFlight < requestsMax && bytesInFlight < bytesMax) || gate.requestsInFlight == 0;
+                    (requestsInFlight < requestsMax && bytesInFlight < currentBytesMax) || gate.requestsInFlight == 0;
             if (hasRoom && gate.source.hasReadyRequest()) {
                 return true;
             }
@@ -105,6 +116,17 @@ public final class InFlightLimiter {
     /** Sends the requests. The caller must not hold the limiter's lock. */
     public static void sendAll(List<Request> requests) {
         requests.forEach(Request::send);
+    }
+
+    /** Adapts the byte limit to a request that has just completed. The caller must hold the limiter's lock. */
+    public void recordLatency(long sizeBytes, long sentNanos, long nowNanos) {
+        if (nowNanos - sentNanos < SLOW_REQUEST_NANOS) {
+            currentBytesMax += Math.min(bytesMax - currentBytesMax, sizeBytes / 2);
+        } else if (sentNanos - lastReductionNanos.orElse(sentNanos) >= 0) {
+            // Requests that were in flight together count once, so that one pause halves the limit only once.
+            lastReductionNanos = OptionalLong.of(nowNanos);
+            currentBytesMax = Math.max(Math.min(bytesMax, REDUCED_BYTES_MIN), currentBytesMax / 2);
+        }
     }
 
     /** Releases the bytes of a request's completed messages. The caller must hold the limiter's lock. */
