@@ -88,6 +88,7 @@ final class ReplicaWiring {
         clientLimits = ClientLimits.fromProcessResources(config.connectionsPerAddress());
         clientLimits.registerGauges(metrics::registerGauge);
         clientLimits.setRejectedSendCounter(metrics::countRejection);
+        metrics.registerLoadShedding(clientLimits.loadShedding());
         context.clientTls.registerGauges(metrics::registerGauge, context.clock);
         context.credentials.registerGauges(metrics::registerGauge);
         metrics.registerMemory(leaderMemoryBudget);

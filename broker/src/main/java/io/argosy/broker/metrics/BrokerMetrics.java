@@ -17,6 +17,7 @@ import io.argosy.raft.RoleChange;
 import io.argosy.raft.RoleChangeReason;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.storage.Disk;
+import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.wire.access.Quota;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -147,6 +148,17 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 countRejection(method, named == null ? Integer.toString(code) : named.name());
             }
         };
+    }
+
+    public void registerLoadShedding(LoadSheddingCounters counters) {
+        registerCounter(
+                "argosy.overload.dropped",
+                "Requests that were dropped because their client had canceled them or timed out",
+                counters::droppedRequests);
+        registerCounter(
+                "argosy.overload.rejected",
+                "Sends that were rejected because the broker was overloaded",
+                counters::rejectedSends);
     }
 
     /** Returns a meter that counts the requests throttled or rejected by user quotas. */

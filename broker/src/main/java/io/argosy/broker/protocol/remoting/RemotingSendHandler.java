@@ -11,6 +11,7 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RequestCode;
@@ -29,6 +30,9 @@ import java.util.stream.Collectors;
 final class RemotingSendHandler {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** No client waits for a one-way send or learns of its rejection, so storing it late is better than dropping it. */
+    private static final Duration ONE_WAY_TIMEOUT = Duration.ofSeconds(30);
 
     /** The upper bits of the sender ID of half messages. The lower bits hash the producer group and the topic. */
     private static final long HALF_MESSAGE_SENDER_ID_PREFIX = 0x7fff_ffffL << 32;
@@ -66,6 +70,20 @@ final class RemotingSendHandler {
     }
 
     void send(RemotingRequest request) {
+        long nowMillis = clock.millis();
+        long bornMillis = request.longFieldOr("bornTimestamp", 0);
+        long delayMillis = request.connection.sendDelays().recordSend(bornMillis, nowMillis);
+        if (request.frame.isOneWay()) {
+            send(request, bornMillis, nowMillis, ONE_WAY_TIMEOUT);
+        } else if (delayMillis <= TIMEOUT.toMillis() / 2) {
+            send(request, bornMillis, nowMillis, TIMEOUT.minusMillis(delayMillis));
+        } else {
+            request.connection.client().limits().loadShedding().countRejectedSend();
+            RemotingApiCall.rejectLocally(request, BrokerError.retryLater(LoadSheddingCounters.OVERLOADED_TEXT));
+        }
+    }
+
+    private void send(RemotingRequest request, long bornMillis, long nowMillis, Duration timeout) {
 
         String topic = request.stringField("topic");
         String group = request.stringField("producerGroup");
@@ -81,14 +99,13 @@ final class RemotingSendHandler {
         boolean batch = RequestCode.SEND_BATCH.matches(request.frame)
                 || request.stringFieldOr("batch", "").equals("true");
         int systemFlag = (int) request.longFieldOr("sysFlag", 0);
-        long nowMillis = clock.millis();
         Map<String, String> properties = RemotingProperties.parse(request.stringFieldOr("properties", ""));
         replySigner.sign(request.user, properties);
         RemotingMessageCodec.SentMessage sent = new RemotingMessageCodec.SentMessage(
                 topic,
                 (int) Math.max(0, request.longFieldOr("queueId", 0)),
                 systemFlag,
-                request.longFieldOr("bornTimestamp", 0),
+                bornMillis,
                 request.clientAddress(),
                 (int) request.longFieldOr("flag", 0),
                 (int) request.longFieldOr("reconsumeTimes", 0),
@@ -122,7 +139,7 @@ final class RemotingSendHandler {
         // Copy the queue ID, so that the callback holds no reference to the parsed messages. They would otherwise stay
         // in memory without counting toward the memory limit, which covers only the serialized request.
         int sentQueueId = sent.queueId();
-        new RemotingApiCall(request, RemotingClientSessions.producerSessionKey(group), TIMEOUT)
+        new RemotingApiCall(request, RemotingClientSessions.producerSessionKey(group), timeout)
                 .invoke(BrokerApi::send, send, result -> respond(request, topic, sentQueueId, result.messages()));
     }
 

@@ -36,6 +36,9 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     private final ByteBudget waitingCallBudget;
     private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> dispatchers = new ConcurrentHashMap<>();
 
+    /** By authenticated user, so that one user's backlog or quota does not cause rejections for another. */
+    private final ConcurrentHashMap<String, SendBacklogLimiter> sendLimiters = new ConcurrentHashMap<>();
+
     ClientCallRouter(
             BrokerServices services,
             BrokerClientServer.Dependencies dependencies,
@@ -150,6 +153,10 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
 
     RelayLimits limits() {
         return dependencies.limits();
+    }
+
+    SendBacklogLimiter sendLimiter(String user) {
+        return sendLimiters.computeIfAbsent(user, first -> new SendBacklogLimiter());
     }
 
     ByteBudget waitingCallBudget() {

@@ -72,16 +72,24 @@ final class LeaderCallDispatcher {
 
     void accept(IncomingCall call, AuthenticationResult identity, LeaderOnlyRpcMethod method) {
         RoutedCall routed;
+        boolean admitted;
         synchronized (this) {
             if (closed) {
                 return;
             }
             routed = new RoutedCall(call, identity, method, nextSequence++, router.nanoTime());
-            queuedCalls.put(routed.sequence, routed);
-            callsWithoutReservedMemory.add(routed);
-            if (routed.isReceive()) {
-                receiveCalls.add(routed);
+            admitted = routed.tryAcquireSendPermit(router);
+            if (admitted) {
+                queuedCalls.put(routed.sequence, routed);
+                callsWithoutReservedMemory.add(routed);
+                if (routed.isReceive()) {
+                    receiveCalls.add(routed);
+                }
             }
+        }
+        if (!admitted) {
+            routed.rejectOverloaded();
+            return;
         }
         call.onCancel(() -> abandon(routed, true));
         dispatchQueuedCalls();
@@ -471,6 +479,7 @@ final class LeaderCallDispatcher {
 
     private void markDone(RoutedCall routed) {
         routed.state = State.DONE;
+        routed.releaseSendPermit(router);
         routed.attempt = null;
         localCalls.remove(routed);
         receiveCalls.remove(routed);

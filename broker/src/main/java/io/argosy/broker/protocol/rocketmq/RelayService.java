@@ -214,6 +214,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             for (ByteString frame : message.getBatchList()) {
                 receive(RelayBatcher.unpack(frame, RelayRequest.parser()));
             }
+            EventLoops.runAfterCurrentInput(this::dispatchQueuedCalls);
         }
 
         private void receive(RelayRequest request) {
@@ -243,7 +244,6 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 openCalls.put(request.getCallId(), sink);
                 queuedCalls.add(new QueuedCall(request, lastRequestWithClientIdentity, sink, timers.nanoTime()));
             }
-            dispatchQueuedCalls();
         }
 
         /** Dispatches all calls that can be dispatched now, in order. */
@@ -308,6 +308,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             if (called == null) {
                 // The follower forwarded a method that this leader does not know, so the two run different versions.
                 sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
+                return;
+            }
+            // Other calls include one-way offset commits and transaction decisions, which no client retries.
+            if (sink.isCancelled() && called.messages() != LeaderOnlyRpcMethod.MessageFlow.NONE) {
+                limits.loadShedding().countDroppedRequest();
                 return;
             }
             AuthenticationResult identity = new AuthenticationResult(caller.getUser(), caller.getUserProblem());
@@ -395,6 +400,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         private void abandonAllCalls() {
+            dispatchQueuedCalls(); // A remoting client may disconnect directly after a one-way request.
             List<RelaySink> abandoned;
             List<String> gone;
             List<RelaySink> notRead;

@@ -8,10 +8,12 @@ import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.server.rocketmq.IncomingCall;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.protocol.ClientHeaders;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +53,9 @@ final class RoutedCall {
     final long arrivalNanos;
 
     State state = State.WAITING;
+
+    /** Present while a send counts toward its user's backlog. */
+    private Optional<SendBacklogLimiter.Permit> sendPermit = Optional.empty();
 
     @Nullable
     Attempt attempt;
@@ -110,6 +115,23 @@ final class RoutedCall {
 
         Attempt(RoutedCall routed) {
             this.routed = routed;
+        }
+    }
+
+    /** Returns false if the call is a send that must be rejected because of overload. */
+    boolean tryAcquireSendPermit(ClientCallRouter router) {
+        if (!isSend()) {
+            return true;
+        }
+        sendPermit = router.sendLimiter(context.identity().user())
+                .tryAcquire(request().size(), call.deadlineNanos(), arrivalNanos);
+        return sendPermit.isPresent();
+    }
+
+    void releaseSendPermit(ClientCallRouter router) {
+        if (sendPermit.isPresent()) {
+            sendPermit.get().release(responding, router.nanoTime());
+            sendPermit = Optional.empty();
         }
     }
 
@@ -200,6 +222,12 @@ final class RoutedCall {
     /** Rejects a call that has not reached a leader, because the waiting calls are at their memory limit. */
     void rejectLeaderWaitBufferFull() {
         call.reject(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
+    }
+
+    /** Rejects a send with the only code after which RocketMQ's gRPC producers back off. */
+    void rejectOverloaded() {
+        call.connection().limits().loadShedding().countRejectedSend();
+        call.reject(Code.TOO_MANY_REQUESTS, LoadSheddingCounters.OVERLOADED_TEXT);
     }
 
     /** Rejects a receive or pull because this replica's response memory is exhausted. */

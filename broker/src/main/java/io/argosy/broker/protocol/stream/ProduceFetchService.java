@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
@@ -49,6 +50,8 @@ public final class ProduceFetchService implements ClientProtocol {
     /** The header of a forwarded Produce stream that holds the client's address, for logs and audit events. */
     private static final Metadata.Key<String> CLIENT_ADDRESS =
             Metadata.Key.of("x-argosy-client-address", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final long KEEPALIVE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final BrokerServices services;
     private final FetchService fetchService;
@@ -85,6 +88,18 @@ public final class ProduceFetchService implements ClientProtocol {
         this.decompressionLimiter = new DecompressionRateLimiter(timers::nanoTime);
         services.leadership()
                 .onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::dispatchQueuedRequests)));
+        timers.schedule(KEEPALIVE_INTERVAL_NANOS, this::sendKeepalives);
+    }
+
+    /** A replica without a leader sends none, because it may be cut off, and its clients should then leave it. */
+    private void sendKeepalives() {
+        if (closing) {
+            return;
+        }
+        services.timers().schedule(KEEPALIVE_INTERVAL_NANOS, this::sendKeepalives);
+        if (services.leadership().view().leader().isPresent()) {
+            streams.forEach(ProduceStream::sendKeepaliveIfDue);
+        }
     }
 
     @Override

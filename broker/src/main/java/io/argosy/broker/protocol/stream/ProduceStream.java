@@ -23,6 +23,7 @@ import io.argosy.wire.access.Quota;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.bulk.InboundProduceRequest.BatchRange;
+import io.argosy.wire.grpc.EventLoops;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -67,6 +68,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private long inFlightBytes;
     private int inFlightRequests;
     private boolean inboundPaused;
+
+    /** Whether the client has waited for a response since the last {@link #sendKeepaliveIfDue}. */
+    private boolean keepaliveDue;
+
     private long queuedBytes;
     /**
      * The user and the rate quota that currently delay this stream's requests; empty if the stream is not throttled.
@@ -149,7 +154,15 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 inboundPaused = true;
             }
         }
-        dispatchQueuedRequests();
+        EventLoops.runAfterCurrentInput(this::dispatchQueuedRequests);
+    }
+
+    /** Sends an empty response to a waiting client, so that it does not take a slow broker for a failed one. */
+    synchronized void sendKeepaliveIfDue() {
+        if (keepaliveDue && !ended && call.isReady()) {
+            call.sendMessage(ProduceResponse.getDefaultInstance());
+        }
+        keepaliveDue = inFlightRequests > 0 && caller.headers().isArgosy();
     }
 
     /** Rejects all batches of a request that exceeds a memory limit. */
@@ -413,6 +426,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 return;
             }
             call.sendMessage(request.outcomes.build());
+            keepaliveDue = false;
             if (inboundPaused && inFlightBytes < service.streamLimits().streamBytesMax()) {
                 inboundPaused = false;
                 call.request(1);
@@ -548,7 +562,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             }
             markEnded();
             stopThrottling();
-            queuedRequests.forEach(queued -> finishRequest(queued.inbound));
+            for (Request queued : queuedRequests) {
+                finishRequest(queued.inbound);
+                broker.limits().loadShedding().countDroppedRequest();
+            }
             queuedRequests.clear();
         }
     }

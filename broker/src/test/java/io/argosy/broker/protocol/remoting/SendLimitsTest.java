@@ -15,6 +15,7 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingSocket;
@@ -33,6 +34,8 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -153,6 +156,29 @@ class SendLimitsTest {
             assertThat(sameUser.call(SEND_CODE, COMPRESSED_FIELDS, large).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
         }
+    }
+
+    @Test
+    void sendsThatHaveWaitedInALastingBacklogAreRejectedAsBusy() throws Exception {
+        ByteString body = ByteString.copyFromUtf8("x");
+        var fields =
+                RemotingSocket.signedFields("shop", "secret", sendRequestFields("t", "bornTimestamp", "1000"), body);
+        RemotingFrame[] backlog = new RemotingFrame[9];
+        Arrays.setAll(backlog, id -> new RemotingFrame(true, SEND_CODE, 0, 409, id, 0, "", fields, body));
+        List<Integer> errors = new ArrayList<>();
+        try (RemotingSocket client = connect("shop")) {
+            for (int second = 0; second < 4; second++) {
+                assertThat(errors).isEmpty();
+                server.clockOffset = Duration.ofSeconds(second);
+                client.write(backlog);
+                for (int i = 0; i < backlog.length; i++) {
+                    errors.add(client.nextFrame().code());
+                }
+                errors.removeIf(code -> code == RemotingResponseCode.SUCCESS);
+            }
+        }
+
+        assertThat(errors).containsExactly(RemotingResponseCode.BUSY);
     }
 
     @Test

@@ -141,6 +141,57 @@ final class BrokerClientServerTest {
     }
 
     @Test
+    void forwardedSendThatIsCanceledWhileItWaitsAtTheLeaderIsNotStored() {
+        FakeReplica leader = group.replica(2);
+        leader.timers.freeze();
+        group.replica(1).leadership.becomeFollower(1, 2);
+        SingleReplicaClient client = clientOf(1);
+        var canceled = client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("canceled"));
+        await().until(() -> leader.clientLimits.requestBudget().usedBytes() > 0);
+        canceled.cancel(true);
+        await().until(() -> leader.clientLimits.requestBudget().usedBytes() == 0);
+
+        group.elect(2);
+
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "wanted")).isEqualTo(Code.OK);
+        assertThat(group.store.messageIds()).containsExactly("wanted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void sendThatWouldMissItsDeadlineIsRejectedButAcknowledgementsAreNot(int replica) {
+        group.elect(2);
+        SingleReplicaClient client = clientOf(replica);
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "first")).isEqualTo(Code.OK);
+        FreezableTimers timers = group.replica(replica).timers;
+        timers.freeze();
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
+        var large = SingleReplicaClient.newSendRequest("slow", ByteString.copyFrom(new byte[128 << 10]));
+        var slow = IntStream.range(0, 12)
+                .mapToObj(i -> client.futureStub().sendMessage(large))
+                .toList();
+        await().until(() -> group.store.stalledCalls.size() == slow.size());
+        for (int answered : List.of(1, 2)) {
+            long before = timers.nanoTime();
+            timers.advance(java.time.Duration.ofSeconds(4));
+            await().until(() -> timers.nanoTime() != before);
+            group.store.send(large.toByteString(), group.store.stalledCalls.remove(0));
+            await().until(() -> slow.stream().filter(ListenableFuture::isDone).count() == answered);
+        }
+        group.replica(2).setBehavior(FakeReplica.Behavior.SERVE);
+
+        assertThat(sendAndGetStatusCode(client.blockingStub(), "late")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertOk(client.blockingStub()
+                .ackMessage(AckMessageRequest.getDefaultInstance())
+                .getStatus());
+        assertThat(sendAndGetStatusCode(client.blockingStub().withDeadlineAfter(1, TimeUnit.HOURS), "patient"))
+                .isEqualTo(Code.OK);
+        assertThat(group.store.messageIds()).containsExactly("first", "slow", "patient");
+        assertThat(group.replica(replica).clientLimits.loadShedding().rejectedSends())
+                .isEqualTo(1);
+    }
+
+    @Test
     void callIsHeldUntilThereIsALeader() {
         ListenableFuture<SendMessageResponse> sent =
                 clientOf(1).futureStub().sendMessage(SingleReplicaClient.newSendRequest("m1"));

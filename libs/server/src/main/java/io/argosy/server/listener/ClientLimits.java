@@ -40,6 +40,7 @@ public final class ClientLimits {
     private final ByteBudget unreadResponseStreamBudget;
     private final ByteBudget largeFrameBudget;
     private final IncompleteRequestLimiter incompleteRequestLimiter = new IncompleteRequestLimiter();
+    private final LoadSheddingCounters loadShedding = new LoadSheddingCounters();
     private final ConnectionLimit connections;
     private final PerAddressConnectionLimit perAddressLimit;
     private volatile BiConsumer<String, String> rejectedSendCounter = (method, reason) -> {};
@@ -132,6 +133,10 @@ public final class ClientLimits {
 
     IncompleteRequestLimiter incompleteRequestLimiter() {
         return incompleteRequestLimiter;
+    }
+
+    public LoadSheddingCounters loadShedding() {
+        return loadShedding;
     }
 
     ConnectionLimit connections() {

@@ -22,6 +22,7 @@ import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +117,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             tracked = come;
             frameSizeUpgrade = Http2FrameSizeUpgrade.prepareConnection(channel.channel(), grpcHandler);
             rejectionReason = admitOrReturnRejectionReason(channel.channel(), come);
-            connections.countCompletedLimitCheck();
+            // Unlike an ordinary task, a scheduled one runs only after the thread has read from its sockets again.
+            var unusedTimer =
+                    channel.executor().schedule(connections::countCompletedLimitCheck, 0, TimeUnit.NANOSECONDS);
             if (rejectionReason.isEmpty()) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.onConnectionClosed(come));
             } else if (connections.tryKeepOpenToSendRejection(channel.channel().remoteAddress())) {

@@ -15,6 +15,9 @@ import java.util.function.LongSupplier;
  * is checked against the connection limit only later. A burst could thus use up the descriptors that the Raft log
  * needs. So accepting pauses while too many connections are still unchecked.
  *
+ * <p>A check counts only after its network thread has also served its existing connections once. Busy threads thus
+ * get new connections more slowly, but never none. The other clients wait in the listen backlog, where they cost nothing.
+ *
  * <p>This class is a buffer allocator because Netty asks the allocator how many connections to accept at a time, and
  * gRPC offers no other access to its listening socket. It runs on the accept thread, except for the timer that ends a
  * pause.

@@ -170,6 +170,10 @@ public final class MetricCatalog {
                             + " occur",
                     "method",
                     "reason"),
+            counter(
+                    "argosy_overload_dropped_total",
+                    "Requests that were dropped because their client had canceled them or timed out"),
+            counter("argosy_overload_rejected_total", "Sends that were rejected because the broker was overloaded"),
             counter("argosy_user_slowed_total", "Requests and batches that were throttled by a quota", "user", "quota"),
             counter("argosy_user_refused_total", "Requests and batches that were rejected by a quota", "user", "quota"),
             gauge(

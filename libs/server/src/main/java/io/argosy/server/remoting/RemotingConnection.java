@@ -80,6 +80,7 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
     private volatile Optional<FrameWriter> writer = Optional.empty();
 
     // These fields are used on the connection's thread.
+    private final SendDelayEstimator sendDelays = new SendDelayEstimator();
     private long lastFrameNanos;
     private long reservedBytes;
     /** The budget in which space is reserved for the large frame that is arriving, if any. */
@@ -118,6 +119,10 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
     /** Returns the address at which the client has reached this server. */
     public SocketAddress localAddress() {
         return context().channel().localAddress();
+    }
+
+    public SendDelayEstimator sendDelays() {
+        return sendDelays;
     }
 
     public RemotingClientState state() {
@@ -240,6 +245,7 @@ public final class RemotingConnection extends ByteToMessageDecoder implements No
     @Override
     public void channelReadComplete(ChannelHandlerContext channel) {
         discardSomeReadBytes();
+        sendDelays.onReadComplete();
     }
 
     private void skipHeader(OversizedHeaderReader header, ByteBuf in) {

@@ -2,6 +2,7 @@ package io.argosy.server.remoting;
 
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.LoadSheddingCounters;
 import io.argosy.wire.access.Quota;
 
 /** The response codes of the remoting protocol, and their mapping from gRPC statuses. */
@@ -51,10 +52,15 @@ public final class RemotingResponseCode {
 
     /**
      * Adjusts the response code of a send: BUSY becomes UNAVAILABLE, so that all producer versions retry on another
-     * broker. BUSY is kept if the user's quota is exhausted, because another broker would not help.
+     * broker. BUSY is kept if the user's quota is exhausted, because another broker would not help. It is also kept
+     * under overload, because producers retry without a backoff.
      */
     static int toSendResponseCode(int code, String reason) {
-        return code == BUSY && !reason.contains(Quota.EXCEEDED_TEXT) ? UNAVAILABLE : code;
+        return code == BUSY
+                        && !reason.contains(Quota.EXCEEDED_TEXT)
+                        && !reason.contains(LoadSheddingCounters.OVERLOADED_TEXT)
+                ? UNAVAILABLE
+                : code;
     }
 
     /** Returns the gRPC protocol's equivalent of an error code, under which the metrics count the error. */

@@ -7,12 +7,14 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessagingServiceGrpc.MessagingServiceImplBase;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.wire.grpc.EventLoops;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.ProtobufFieldLimit;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import io.grpc.BindableService;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -118,8 +120,20 @@ public final class ClientGrpcServiceFactory {
         return new RequestListener(incoming, callHandler);
     }
 
-    private void dispatch(IncomingCall call, Consumer<IncomingCall> callHandler, ByteString request) {
+    private void accept(IncomingCall call, Consumer<IncomingCall> callHandler, ByteString request) {
         if (!call.tryAcceptRequest(request)) {
+            return;
+        }
+        if (call.connection().isGrpc()) {
+            EventLoops.runAfterCurrentInput(Context.current().wrap(() -> dispatch(call, callHandler, request)));
+        } else {
+            dispatch(call, callHandler, request); // The remoting protocol has no cancellations.
+        }
+    }
+
+    private void dispatch(IncomingCall call, Consumer<IncomingCall> callHandler, ByteString request) {
+        if (call.cancelled()) {
+            call.connection().limits().loadShedding().countDroppedRequest();
             return;
         }
         Optional<Status> idProblem = call.headers().clientIdProblem();
@@ -172,7 +186,7 @@ public final class ClientGrpcServiceFactory {
             // response.
             request = ByteString.EMPTY;
             if (messageCount == 1) {
-                dispatch(call, callHandler, complete);
+                accept(call, callHandler, complete);
             } else {
                 call.reject(Code.BAD_REQUEST, messageCount + " request messages instead of one");
             }

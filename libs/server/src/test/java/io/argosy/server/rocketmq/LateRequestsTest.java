@@ -9,6 +9,7 @@ import io.argosy.server.listener.TestListeners;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,6 +19,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,7 @@ final class LateRequestsTest {
     private static final int MANY_CALLS = 600;
 
     private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
+    private final AtomicInteger handledCalls = new AtomicInteger();
     private Server server;
     private Connection client;
 
@@ -39,7 +42,10 @@ final class LateRequestsTest {
     void start() throws Exception {
         server = TestListeners.startMessaging(
                 limits,
-                call -> call.reject(Code.OK, "done"),
+                call -> {
+                    handledCalls.incrementAndGet();
+                    call.reject(Code.OK, "done");
+                },
                 (call, headers) -> new ServerCall.Listener<ByteString>() {});
         client = new Connection(server.getPort());
     }
@@ -102,6 +108,19 @@ final class LateRequestsTest {
         assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
     }
 
+    @Test
+    void callWhoseCancellationHasAlreadyArrivedIsNotExecuted() throws Exception {
+        client.assertCallsAreAnswered();
+        int canceled = client.openStream("60S");
+        client.writeData(canceled, Connection.END_OF_STREAM, message(0));
+        client.writeFrame(Connection.RST_STREAM, 0, canceled, new byte[] {0, 0, 0, 8});
+
+        client.assertCallsAreAnswered();
+
+        assertThat(handledCalls).hasValue(2);
+        assertThat(limits.loadShedding().droppedRequests()).isEqualTo(1);
+    }
+
     private static byte[] message(int bytes) {
         byte[] message = new byte[5 + bytes];
         message[3] = (byte) (bytes >> 8);
@@ -146,7 +165,7 @@ final class LateRequestsTest {
             socket.setSoTimeout(60_000);
             socket.setTcpNoDelay(true);
             in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            out = new DataOutputStream(socket.getOutputStream());
+            out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
             out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             writeFrame(SETTINGS, 0, 0, new byte[0]);
         }
@@ -206,6 +225,7 @@ final class LateRequestsTest {
         /** @return the type of the frame that ended it */
         int awaitEndOfStream(int wanted) throws IOException {
             while (true) {
+                out.flush();
                 int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
                 int type = in.readUnsignedByte();
                 int flags = in.readUnsignedByte();

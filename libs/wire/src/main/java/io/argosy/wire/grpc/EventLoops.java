@@ -12,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -47,5 +48,18 @@ public final class EventLoops {
      */
     public static Optional<Executor> current() {
         return Optional.ofNullable(ThreadExecutorMap.currentExecutor());
+    }
+
+    /**
+     * Runs the task on the calling thread, after that thread has handled the input that it is reading. A request that
+     * has waited in a socket is often followed there by its cancellation, which the task can then see.
+     */
+    public static void runAfterCurrentInput(Runnable task) {
+        EventExecutor loop = ThreadExecutorMap.currentExecutor();
+        if (loop == null || loop.isShuttingDown()) {
+            task.run();
+        } else {
+            loop.execute(task);
+        }
     }
 }
