@@ -222,6 +222,13 @@ final class KafkaPermissionsTest {
                     .containsExactly(inbound, !inbound);
             assertThat(fetched.responses().get(0).partitions().get(0).records().sizeInBytes())
                     .isEqualTo((inbound ? 2 : 1) * batch.remaining());
+            if (quota == Quota.BYTES_OUT) {
+                FetchResponseData throttled = client.call(Target.of(name).request(ApiMessageType.FETCH, 12), 12);
+                var partition = throttled.responses().get(0).partitions().get(0);
+                assertThat(throttled.throttleTimeMs()).isPositive();
+                assertThat(partition.highWatermark()).isEqualTo(6);
+                assertThat(partition.records().sizeInBytes()).isZero();
+            }
         }
     }
 

@@ -10,16 +10,16 @@ public final class BrokerError extends RuntimeException {
 
     private final ErrorCode code;
     private final String text;
-    private final boolean fenced;
+    private final boolean temporary;
 
     /** @param text the message for the client: what is wrong and what to do next */
     public BrokerError(ErrorCode code, String text) {
         this(code, text, false);
     }
 
-    private BrokerError(ErrorCode code, String text, boolean fenced) {
+    private BrokerError(ErrorCode code, String text, boolean temporary) {
         super(text, null, false, false);
-        this.fenced = fenced;
+        this.temporary = temporary;
         this.code = code;
         this.text = text;
     }
@@ -29,14 +29,14 @@ public final class BrokerError extends RuntimeException {
         return new BrokerError(ErrorCode.TOO_MANY_REQUESTS, reason);
     }
 
-    /** Returns the error for a request that is forbidden only because a standby cluster is taking over. */
-    public static BrokerError fenced(String reason) {
+    /** Returns the error for a request that is forbidden only while its topic is blocked, or a standby cluster takes over. */
+    public static BrokerError temporarilyForbidden(String reason) {
         return new BrokerError(ErrorCode.FORBIDDEN, reason, true);
     }
 
-    /** Returns this error for a client that stops permanently after FORBIDDEN, although a hand-over can be canceled. */
-    public BrokerError retriableIfFenced() {
-        return fenced ? retryLater(text) : this;
+    /** Returns this error for a client that stops permanently after FORBIDDEN. */
+    public BrokerError retriableIfTemporary() {
+        return temporary ? retryLater(text) : this;
     }
 
     public ErrorCode code() {

@@ -19,7 +19,7 @@ public interface RecordReader {
         /**
          * Waits until enough bytes are available, a queue has an error, the leader changes or the time is up. Then passes
          * whole batches to the sink. The first is exempt from the byte limits, so that the client always makes progress.
-         * A queue's first batch can begin before the requested offset.
+         * A queue's first batch can begin before the requested offset. A topic that blocks reads gives no batches.
          *
          * @return the action that ends the wait early
          */
@@ -38,6 +38,11 @@ public interface RecordReader {
 
     /** Collects the batches of a response. One thread calls it at a time. */
     interface Sink {
+        /** Returns whether the fetch must wait and end as if no queue had new messages. */
+        default boolean isPaused() {
+            return false;
+        }
+
         /** Returns the size of a response for which the broker has memory now. */
         int bytesMax();
 

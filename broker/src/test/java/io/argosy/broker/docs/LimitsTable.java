@@ -37,7 +37,14 @@ final class LimitsTable {
                     "Header size of a remoting request",
                     Unit.BYTES,
                     "server.remoting.RemotingConnection#HEADER_BYTES_MAX"),
-            new Limit("Size of a Kafka request", Unit.BYTES, "broker.protocol.kafka.KafkaConnection#FRAME_BYTES_MAX"),
+            new Limit(
+                    "Size of a Kafka Produce request",
+                    Unit.BYTES,
+                    "broker.protocol.kafka.LargeProduceRequest#BYTES_MAX"),
+            new Limit(
+                    "Size of any other Kafka request",
+                    Unit.BYTES,
+                    "broker.protocol.kafka.KafkaConnection#FRAME_BYTES_MAX"),
             new Limit("Fields in a Kafka request", Unit.COUNT, "broker.protocol.kafka.RequestDecoder#FIELDS_MAX"),
             new Limit(
                     "Elements per array in a Kafka request",

@@ -29,8 +29,8 @@ final class AuthorizedTopicLookup {
         this.use = use;
     }
 
-    /** Returns the ID of the queue's topic, or throws a {@link BrokerError} if the caller cannot use the queue. */
-    int topicIdOf(QueueName queue) {
+    /** Returns the queue's topic, or throws a {@link BrokerError} if the caller cannot use the queue. */
+    TopicView topicOf(QueueName queue) {
         if (!queue.topic().equals(name)) {
             try {
                 topic = topicAccess.requireAuthorizedTopic(caller, use, queue.topic());
@@ -46,6 +46,6 @@ final class AuthorizedTopicLookup {
         if (!topic.hasQueue(queue.queueId())) {
             throw new BrokerError(ErrorCode.NOT_FOUND, "the topic has no such queue");
         }
-        return topic.topicId();
+        return topic;
     }
 }

@@ -17,6 +17,7 @@ import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
 import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -53,6 +54,7 @@ final class RecordFetch {
         final QueueRead request;
         int topicId = UNKNOWN;
         Bounds bounds = Bounds.NONE;
+        boolean paused;
         Optional<BrokerError> error = Optional.empty();
 
         /** The total size of the queue's messages below the requested offset. */
@@ -67,7 +69,7 @@ final class RecordFetch {
         }
 
         boolean hasMessages() {
-            return error.isEmpty() && request.offset() < bounds.maxOffset();
+            return error.isEmpty() && !paused && request.offset() < bounds.maxOffset();
         }
     }
 
@@ -183,11 +185,14 @@ final class RecordFetch {
 
     /** Returns whether a queue has an error. It runs after every wait, during which a permission can be revoked. */
     private boolean checkQueues() {
-        var topics = new AuthorizedTopicLookup(service.topicAccess, caller, Use.READ);
+        // Use.READ would reject a topic that blocks reads, and Kafka consumers stop permanently after that error.
+        var topics = new AuthorizedTopicLookup(service.topicAccess, caller, Use.ACKNOWLEDGE);
         boolean hasErrors = false;
         for (QueueState queue : queues) {
             try {
-                queue.error = check(queue, topics.topicIdOf(queue.request.queue()));
+                TopicView topic = topics.topicOf(queue.request.queue());
+                queue.paused = sink.isPaused() || !topic.permission().mayRead();
+                queue.error = check(queue, topic.topicId());
             } catch (BrokerError error) {
                 queue.error = Optional.of(error);
             }
@@ -234,7 +239,7 @@ final class RecordFetch {
         Runnable wake = this::wake;
         Set<Long> awaited = new HashSet<>();
         for (QueueState queue : queues) {
-            if (awaited.add((long) queue.topicId << 32 | queue.id())) {
+            if (!queue.paused && awaited.add((long) queue.topicId << 32 | queue.id())) {
                 waitCancellations.add(
                         session.batches.awaitAppend(queue.topicId, queue.id(), queue.bounds.maxOffset(), wake));
             }

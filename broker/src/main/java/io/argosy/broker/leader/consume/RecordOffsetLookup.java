@@ -87,7 +87,7 @@ final class RecordOffsetLookup {
     /** Returns empty if the query needs another task. */
     private Optional<OffsetResult> continueQuery(OffsetQuery query) {
         try {
-            int topicId = topics.topicIdOf(query.queue());
+            int topicId = topics.topicOf(query.queue()).topicId();
             int queueId = query.queue().queueId();
             Optional<OffsetResult> result = switch (query.target()) {
                 case START -> Optional.of(OffsetResult.of(index.minOffset(topicId, queueId), -1));

@@ -111,7 +111,7 @@ public final class BackupFence {
             public void require(Caller caller, Action action, Resource resource, String name) {
                 authorizer.require(caller, action, resource, name);
                 if (mode().isFenced()) {
-                    throw BrokerError.fenced(rejectionText());
+                    throw BrokerError.temporarilyForbidden(rejectionText());
                 }
             }
 

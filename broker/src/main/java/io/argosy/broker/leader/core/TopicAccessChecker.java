@@ -141,11 +141,9 @@ public record TopicAccessChecker(
             case ACKNOWLEDGE, LOOK_UP -> true;
         };
         if (!open) {
-            throw new BrokerError(
-                    ErrorCode.FORBIDDEN,
-                    "topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
-                            + " no messages: its permission is "
-                            + topic.permission().name().toLowerCase(Locale.ROOT));
+            throw BrokerError.temporarilyForbidden("topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
+                    + " no messages: its permission is "
+                    + topic.permission().name().toLowerCase(Locale.ROOT));
         }
     }
 }

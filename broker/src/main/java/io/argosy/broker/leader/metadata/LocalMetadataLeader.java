@@ -43,7 +43,7 @@ public record LocalMetadataLeader(
             CompletableFuture<Void> attempt = new CompletableFuture<>();
             attempts.add(attempt);
             resolver.resolve(caller, name, TopicType.NORMAL, outcome -> {
-                outcome.error().ifPresent(error -> rejections.put(name, error.retriableIfFenced()));
+                outcome.error().ifPresent(error -> rejections.put(name, error.retriableIfTemporary()));
                 attempt.complete(null);
             });
         }

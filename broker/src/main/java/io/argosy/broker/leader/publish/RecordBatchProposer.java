@@ -83,7 +83,7 @@ public record RecordBatchProposer(
         public boolean isBlocked(String name) {
             return select(name)
                     .error()
-                    .filter(error -> error.retriableIfFenced().code() == ErrorCode.TOO_MANY_REQUESTS)
+                    .filter(error -> error.retriableIfTemporary().code() == ErrorCode.TOO_MANY_REQUESTS)
                     .isPresent();
         }
 

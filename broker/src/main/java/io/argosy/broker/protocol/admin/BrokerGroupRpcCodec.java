@@ -137,7 +137,7 @@ final class BrokerGroupRpcCodec {
 
     private static ForwardedError.Builder encodeError(BrokerError error) {
         return ForwardedError.newBuilder()
-                .setCode(error.retriableIfFenced().code().name())
+                .setCode(error.retriableIfTemporary().code().name())
                 .setMessage(error.text());
     }
 

@@ -55,7 +55,7 @@ final class CoordinatorCompletion<T, R> implements GroupCompletion<T> {
 
     @Override
     public void reject(BrokerError error) {
-        KafkaError code = switch (error.retriableIfFenced().code()) {
+        KafkaError code = switch (error.retriableIfTemporary().code()) {
             case ILLEGAL_CONSUMER_GROUP -> KafkaError.INVALID_GROUP_ID;
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.GROUP_AUTHORIZATION_FAILED;
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;

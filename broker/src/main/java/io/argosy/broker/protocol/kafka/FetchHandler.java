@@ -40,6 +40,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     private static final int NONE = -1;
 
     private final Fetch.Request request;
+    private final long quotaDelayNanos;
 
     /** The records by position in the list of queues that are read. Guarded by this. */
     private final Map<Integer, ByteBuf> records = new HashMap<>();
@@ -51,6 +52,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     FetchHandler(Services services, Fetch.Request request, KafkaCall<Fetch.Response> call) {
         super(services, call);
         this.request = request;
+        this.quotaDelayNanos = call.fetchDelayNanos();
     }
 
     void start() {
@@ -84,6 +86,9 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             return;
         }
         Duration waitMax = Duration.ofMillis(queues.size() < rejections.size() ? 0 : request.maxWaitMs());
+        if (isPaused()) {
+            waitMax = Duration.ofNanos(Math.min(waitMax.toNanos(), quotaDelayNanos));
+        }
         var read = new RecordReader.Request(queues, request.minBytes(), request.maxBytes(), waitMax);
         call.onCancel(() -> takeRecords().values().forEach(ByteBuf::release));
         call.onDrain(session().fetch(call.context(), read, this, this));
@@ -102,6 +107,12 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
                         ? call.rejected(KafkaError.INVALID_TOPIC_EXCEPTION, error.text())
                         : toKafkaError(error))
                 .orElse(KafkaError.NONE);
+    }
+
+    /** A throttled fetch gets an empty response, because the delay can exceed the client's request timeout. */
+    @Override
+    public boolean isPaused() {
+        return quotaDelayNanos > 0;
     }
 
     /** A response has about one second of the user's quotas at most, so that the throttle time stays short. */

@@ -81,7 +81,7 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
     }
 
     private static KafkaError codeOf(BrokerError error) {
-        return switch (error.retriableIfFenced().code()) {
+        return switch (error.retriableIfTemporary().code()) {
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;
             case PAYLOAD_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
             case TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;

@@ -61,9 +61,9 @@ final class IncomingFrame {
         return memoryWaitNanos;
     }
 
-    /** Returns how long the broker has waited for the client to send the frame. */
+    /** Returns how long the broker has waited for the client to send the frame; 0 once it is complete. */
     long sendingNanos(long nowNanos) {
-        return (awaitsMemory ? waitStartNanos : nowNanos) - startNanos - memoryWaitNanos;
+        return filled == size ? 0 : (awaitsMemory ? waitStartNanos : nowNanos) - startNanos - memoryWaitNanos;
     }
 
     /** Takes the frame's bytes from the input, and returns them once they are complete. */

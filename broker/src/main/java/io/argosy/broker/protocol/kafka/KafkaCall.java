@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,8 @@ final class KafkaCall<R> {
     private final AtomicInteger requestHolders = new AtomicInteger(1);
 
     private volatile boolean nextMayStart;
+    private volatile @Nullable Consumer<R> collector;
+    private volatile @Nullable R collectedResponse;
 
     // The following fields are written under the lock.
     private final Object lock = new Object();
@@ -217,17 +220,15 @@ final class KafkaCall<R> {
 
     /** Charges traffic to the caller's rate quotas, and returns the throttle time for the response, in milliseconds. */
     int charge(TrafficDirection direction, long records, long bytes) {
-        UserQuota quota = quota().orElse(null);
-        if (quota == null) {
-            return 0;
-        }
-        long now = protocol.timers.nanoTime();
-        quota.charge(direction, records, bytes, now);
-        var exhausted = quota.exhaustedQuota(direction, now);
-        exhausted.ifPresent(found -> quota.countThrottled(found.quota()));
-        return exhausted
-                .map(found -> (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toMillis(found.waitNanos())))
-                .orElse(0);
+        KafkaThrottle throttle = direction == TrafficDirection.IN ? owner.produceThrottle : owner.fetchThrottle;
+        long nanos =
+                quota().map(quota -> throttle.charge(quota, records, bytes)).orElse(0L);
+        return (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toMillis(nanos));
+    }
+
+    /** Returns the time until the caller's rate quotas allow it to fetch records. */
+    long fetchDelayNanos() {
+        return quota().map(owner.fetchThrottle::delayNanos).orElse(0L);
     }
 
     private Optional<UserQuota> quota() {
@@ -247,7 +248,17 @@ final class KafkaCall<R> {
 
     /** Encodes the response before it returns. It retains record buffers, so the caller still releases its reference. */
     void respond(R response) {
-        respondWith(() -> ResponseEncoder.encode(api, version, correlationId, response, allocator()));
+        if (collector == null) {
+            respondWith(() -> ResponseEncoder.encode(api, version, correlationId, response, allocator()));
+        } else {
+            collectedResponse = response;
+            endWithoutResponse();
+        }
+    }
+
+    /** Makes this call a part of a larger request. The action gets its response, on the connection's thread. */
+    void collectResponse(Consumer<R> action) {
+        collector = action;
     }
 
     void respondWithoutHeader(ByteString token) {
@@ -388,7 +399,11 @@ final class KafkaCall<R> {
     /** Hands over the response of an ended call, if it has one. {@link #releaseResponse} must follow. */
     @Nullable
     ByteBuf takeResponse() {
-        protocol.reporter.ended(api, startNanos);
+        if (collector == null) {
+            protocol.reporter.ended(api, startNanos);
+        } else if (collectedResponse != null) {
+            collector.accept(collectedResponse);
+        }
         releaseRequest();
         return responseFrame;
     }

@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.protocol.kafka.KafkaRequestReporter.CloseCause;
 import io.argosy.server.listener.ByteBudget;
@@ -43,6 +44,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     /** The API key, the version, the correlation ID and the length of the client ID. */
     private static final int FRAME_BYTES_MIN = 10;
 
+    /** Frames always leave this fraction of the request memory for decoded objects, so a wait for no more than that ends. */
+    private static final int DECODED_MEMORY_DIVISOR = 16;
+
     /** The size, the API key and the version. */
     private static final int PREFIX_BYTES = 8;
 
@@ -64,7 +68,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     final KafkaLogin login;
     final ProducerRegistration producer;
     final Map<Class<?>, Object> handlerStates = new ConcurrentHashMap<>();
-    private final KafkaThrottle throttle;
+    final KafkaThrottle produceThrottle;
+    final KafkaThrottle fetchThrottle;
     private final Optional<String> portRejection;
     private final AtomicBoolean wakeScheduled = new AtomicBoolean();
     private final AtomicInteger requestCount = new AtomicInteger();
@@ -79,6 +84,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private final Deque<KafkaCall<?>> calls = new ArrayDeque<>();
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
     private @Nullable IncomingFrame incoming;
+    private @Nullable LargeProduceRequest largeRequest;
     private AccessTable permissions = AccessTable.NONE;
     private boolean inputBegan;
     private boolean drainStarted;
@@ -94,7 +100,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         this.portRejection = portRejection;
         this.login = new KafkaLogin(protocol.users.authorizer(), client, protocol.timers::nanoTime);
         this.producer = new ProducerRegistration(protocol.users.clients());
-        this.throttle = new KafkaThrottle(protocol.timers, this::wake);
+        this.produceThrottle = new KafkaThrottle(TrafficDirection.IN, protocol.timers);
+        this.fetchThrottle = new KafkaThrottle(TrafficDirection.OUT, protocol.timers);
         this.progressNanos = protocol.timers.nanoTime();
     }
 
@@ -180,7 +187,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             }
             producer.renew();
             context().flush();
-            busy = !calls.isEmpty() || unwrittenResponses > 0 || incoming != null || throttle.isDelaying();
+            busy = !calls.isEmpty()
+                    || unwrittenResponses > 0
+                    || incoming != null
+                    || largeRequest != null
+                    || produceThrottle.isDelaying();
             checkTimeouts();
             continueReading(step);
             if (closing || inputEnded) {
@@ -229,20 +240,40 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         if (closing || (login.isPending() && !calls.isEmpty())) {
             return Step.BLOCKED;
         }
-        if (incoming == null) {
+        if (incoming == null && largeRequest == null) {
             boolean raw = login.expectsRawToken();
             if (input.readableBytes() >= Integer.BYTES
-                    && !acceptsSize(input.getInt(input.readerIndex()), raw ? 0 : FRAME_BYTES_MIN)) {
+                    && !acceptsSize(
+                            input.getInt(input.readerIndex()),
+                            raw ? 0 : FRAME_BYTES_MIN,
+                            LargeProduceRequest.BYTES_MAX)) {
                 return Step.BLOCKED;
             }
             if (input.readableBytes() < (raw ? Integer.BYTES : PREFIX_BYTES)) {
                 return Step.NEEDS_INPUT;
             }
             int keyIndex = input.readerIndex() + Integer.BYTES;
-            incoming = raw
-                    ? beginFrame(SaslAuthenticate.API.key, 0)
-                    : beginFrame(input.getShort(keyIndex), input.getShort(keyIndex + Short.BYTES));
+            if (raw) {
+                beginRequest(SaslAuthenticate.API.key, 0);
+            } else {
+                beginRequest(input.getShort(keyIndex), input.getShort(keyIndex + Short.BYTES));
+            }
         }
+        LargeProduceRequest large = largeRequest;
+        if (incoming == null && large != null && mayStart(Produce.API)) {
+            try {
+                incoming = large.nextFrame(input, calls.isEmpty(), protocol.timers.nanoTime());
+            } catch (InvalidFrameException e) {
+                reject(CloseCause.INVALID_FRAME, Produce.API + ": " + e.reason);
+            }
+            if (large.awaitsInput()) {
+                return Step.NEEDS_INPUT;
+            }
+        }
+        return readFrame();
+    }
+
+    private Step readFrame() {
         IncomingFrame frame = incoming;
         if (frame == null) {
             return Step.BLOCKED;
@@ -254,38 +285,52 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             return frame.awaitsMemory() ? Step.BLOCKED : Step.NEEDS_INPUT;
         }
         try {
-            start(frame.entry, frame, bytes);
+            if (!tryStart(frame.entry, frame, bytes)) {
+                return Step.BLOCKED;
+            }
         } catch (InvalidFrameException e) {
             reject(CloseCause.INVALID_FRAME, frame.entry.api() + ": " + e.reason);
+        }
+        if (largeRequest != null && largeRequest.hasEnded()) {
+            releaseIncoming();
         }
         return Step.STARTED;
     }
 
-    private boolean acceptsSize(int size, int sizeMin) {
-        if (size < sizeMin || size > FRAME_BYTES_MAX) {
+    private boolean acceptsSize(int size, int sizeMin, int sizeMax) {
+        if (size < sizeMin || size > sizeMax) {
             reject(
                     CloseCause.INVALID_FRAME,
-                    "a request has " + size + " bytes, but must have from " + sizeMin + " to " + FRAME_BYTES_MAX);
+                    "a request has " + size + " bytes, but must have from " + sizeMin + " to " + sizeMax);
             return false;
         }
         return true;
     }
 
-    /** Checks the API of the next frame. Returns null if the frame is rejected, or must wait. */
-    private @Nullable IncomingFrame beginFrame(int key, int version) {
+    /** Checks the API of the next request, and begins to read it unless it is rejected or must wait. */
+    private void beginRequest(int key, int version) {
         KafkaHandlerTable.Entry<?, ?> entry = protocol.handlers.find(key, version);
         if (entry == null) {
             reject(CloseCause.UNSUPPORTED_API, "version " + version + " of API key " + key + " is not supported");
-        } else if (context().channel().isWritable()
-                && calls.size() < OPEN_REQUESTS_MAX
-                && (calls.isEmpty() || calls.getLast().mayOverlapWith(entry.api()))
+        } else if ((entry.api() == Produce.API || acceptsSize(input.getInt(input.readerIndex()), 0, FRAME_BYTES_MAX))
+                && mayStart(entry.api())
                 && admitsRequest(entry.api())) {
             MemoryShares memory = login.isPending()
                     ? MemoryShares.beforeLogin()
                     : MemoryShares.of(client, login.identity().user());
-            return new IncomingFrame(entry, input.readInt(), memory, protocol.timers.nanoTime());
+            int size = input.readInt();
+            if (entry.api() == Produce.API && size > LargeProduceRequest.PART_BYTES_MAX) {
+                largeRequest = new LargeProduceRequest(entry, size, memory);
+            } else {
+                incoming = new IncomingFrame(entry, size, memory, protocol.timers.nanoTime());
+            }
         }
-        return null;
+    }
+
+    private boolean mayStart(KafkaApi<?, ?> api) {
+        return context().channel().isWritable()
+                && calls.size() < OPEN_REQUESTS_MAX
+                && (calls.isEmpty() || calls.getLast().mayOverlapWith(api));
     }
 
     private boolean admitsRequest(KafkaApi<?, ?> api) {
@@ -298,10 +343,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             rejection = Optional.of(quota.get().reject(Quota.CONNECTIONS).text());
         }
         rejection.ifPresent(reason -> reject(CloseCause.NOT_ADMITTED, reason));
-        return rejection.isEmpty() && !throttle.delays(api, quota);
+        return rejection.isEmpty() && (api != Produce.API || produceThrottle.admitsRequest(quota, this::wake));
     }
 
     private <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] bytes) {
+        if (largeRequest != null) {
+            return largeRequest.decode(api, bytes);
+        }
         if (!login.expectsRawToken()) {
             return RequestDecoder.decode(api, bytes);
         }
@@ -309,7 +357,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         return new RequestDecoder.Decoded<>(0, 0, "", token, bytes.length, false);
     }
 
-    private <Q, R> void start(KafkaHandlerTable.Entry<Q, R> entry, IncomingFrame frame, byte[] bytes) {
+    private <Q, R> boolean tryStart(KafkaHandlerTable.Entry<Q, R> entry, IncomingFrame frame, byte[] bytes) {
         RequestDecoder.Decoded<Q> request = decode(entry.api(), bytes);
         // A request without records can wait for minutes, so it must not hold the memory that sends need.
         boolean keepsFrame = request.viewsFrame();
@@ -317,8 +365,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         int extraBytes = Math.max(0, request.heapBytes() - IncomingFrame.OVERHEAD_BYTES);
         if (extraBytes > 0
                 && !(keepsFrame ? budget.tryReserveAlreadyReceivedBytes(extraBytes) : budget.tryReserve(extraBytes))) {
-            reject(CloseCause.MEMORY_FULL, entry.api() + ": the memory for decoded requests is full");
-            return;
+            if (!keepsFrame || extraBytes > budget.capacityBytes() / DECODED_MEMORY_DIVISOR) {
+                reject(CloseCause.MEMORY_FULL, entry.api() + ": the memory for decoded requests is full");
+            }
+            return false;
         }
         incoming = null;
         if (!keepsFrame) {
@@ -333,6 +383,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         } catch (RuntimeException e) {
             call.fail(e);
         }
+        return true;
     }
 
     private void writeResponses() {
@@ -362,7 +413,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
 
     private void checkTimeouts() {
         long now = protocol.timers.nanoTime();
-        if (incoming != null && incoming.sendingNanos(now) >= FRAME_TIMEOUT_NANOS) {
+        if ((incoming != null && incoming.sendingNanos(now) >= FRAME_TIMEOUT_NANOS)
+                || (largeRequest != null && largeRequest.sendingNanos(now) >= FRAME_TIMEOUT_NANOS)) {
             reject(CloseCause.SLOW_CLIENT, "a request could not be read within 30 s");
         } else if (unwrittenResponses > 0 && now - progressNanos >= FRAME_TIMEOUT_NANOS) {
             reject(CloseCause.SLOW_CLIENT, "the client did not read a response within 30 s");
@@ -420,7 +472,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         closed = true;
         protocol.remove(this);
         producer.close();
-        throttle.endDelay();
+        produceThrottle.endDelay();
         releaseInput();
         releaseIncoming();
         calls.forEach(KafkaCall::discard);
@@ -433,6 +485,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     }
 
     private void releaseIncoming() {
+        if (largeRequest != null) {
+            largeRequest.release();
+            largeRequest = null;
+        }
         if (incoming != null) {
             incoming.release();
             incoming = null;

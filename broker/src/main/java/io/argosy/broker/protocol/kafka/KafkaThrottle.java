@@ -8,49 +8,79 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the Produce and Fetch requests of one connection while its user's rate quota is exhausted. Below a minute of debt,
- * a request waits only for the traffic that was charged before it arrived. So the user's other connections do not starve it,
- * and a client that has observed the throttle time of its last response does not wait twice. Used on the connection's thread.
+ * Applies a user's rate quotas to one direction of one connection. A request is served at once, and its response has the
+ * user's debt as the throttle time. The connection is paused for that time, so a client that observes it waits before it
+ * sends, where no request can time out. Thread-safe.
  */
 final class KafkaThrottle {
-    /** No request passes above this debt. Otherwise a user could outrun its quota by adding connections. */
+    /** No traffic passes above this debt. Otherwise a user could outrun its quota by adding connections. */
     private static final long DEBT_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
+    /** By default, the Java producer sends this many further requests before it has read a throttle time. */
+    private static final int REQUESTS_BEHIND_MAX = 4;
+
+    /** Clients count whole milliseconds, so their pause can end a little early. */
+    private static final long TOLERANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private final TrafficDirection direction;
     private final MonotonicScheduler timers;
-    private final Runnable wake;
+    private long pauseEndNanos;
+    private int exemptRequests;
     private MonotonicScheduler.@Nullable Handle timer;
-    private long endNanos;
 
-    KafkaThrottle(MonotonicScheduler timers, Runnable wake) {
+    KafkaThrottle(TrafficDirection direction, MonotonicScheduler timers) {
+        this.direction = direction;
         this.timers = timers;
-        this.wake = wake;
+        this.pauseEndNanos = timers.nanoTime();
     }
 
-    /** Returns whether the next request must stay in the socket. */
-    boolean delays(KafkaApi<?, ?> api, Optional<UserQuota> quota) {
-        if (quota.isPresent() && (api == Produce.API || api == Fetch.API)) {
-            long now = timers.nanoTime();
-            var exhausted =
-                    quota.get().exhaustedQuota(api == Produce.API ? TrafficDirection.IN : TrafficDirection.OUT, now);
-            if (exhausted.isPresent()
-                    && (timer == null || (now - endNanos >= 0 && exhausted.get().waitNanos() > DEBT_NANOS_MAX))) {
-                endDelay();
-                endNanos = now + exhausted.get().waitNanos();
-                timer = timers.schedule(exhausted.get().waitNanos(), wake);
-            }
-            if (exhausted.isPresent() && now - endNanos < 0) {
-                return true;
-            }
+    /** Charges traffic, and returns the throttle time. A request without traffic does not extend the pause. */
+    synchronized long charge(UserQuota quota, long records, long bytes) {
+        long now = timers.nanoTime();
+        if (records > 0 || bytes > 0) {
+            quota.charge(direction, records, bytes, now);
+            quota.exhaustedQuota(direction, now).ifPresent(found -> {
+                quota.countThrottled(found.quota());
+                pauseEndNanos = now + found.waitNanos();
+            });
         }
-        endDelay();
-        return false;
+        return delayNanos(quota, pauseEndNanos - now);
     }
 
-    boolean isDelaying() {
+    /** Returns the time until traffic may pass. */
+    synchronized long delayNanos(UserQuota quota) {
+        return delayNanos(quota, exemptRequests > 0 ? 0 : remainingPauseNanos());
+    }
+
+    /** The debt ends before the pause if an operator raises the quota. */
+    private long delayNanos(UserQuota quota, long pauseNanos) {
+        long debt = quota.exhaustedQuota(direction, timers.nanoTime())
+                .map(UserQuota.Exhaustion::waitNanos)
+                .orElse(0L);
+        return Math.max(0, Math.max(Math.min(debt, pauseNanos), debt - DEBT_NANOS_MAX));
+    }
+
+    private long remainingPauseNanos() {
+        return pauseEndNanos - TOLERANCE_NANOS - timers.nanoTime();
+    }
+
+    /** Returns whether the next Produce request may start. If not, {@code wake} runs when it is time to ask again. */
+    synchronized boolean admitsRequest(Optional<UserQuota> quota, Runnable wake) {
+        endDelay();
+        long delay = quota.isPresent() ? delayNanos(quota.get()) : 0;
+        if (delay > 0) {
+            timer = timers.schedule(delay, wake);
+            return false;
+        }
+        exemptRequests = remainingPauseNanos() <= 0 ? REQUESTS_BEHIND_MAX : exemptRequests - 1;
+        return true;
+    }
+
+    synchronized boolean isDelaying() {
         return timer != null;
     }
 
-    void endDelay() {
+    synchronized void endDelay() {
         if (timer != null) {
             timer.cancel();
             timer = null;

@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
  * lose records with {@code acks=0} (ADR 77). It is published in steps, between which other connections have their turn.
  */
 final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Response> {
-    private static final int RECORD_BATCH_VERSION_MIN = 3;
+    static final int RECORD_BATCH_VERSION_MIN = 3;
     private static final int ZSTD_VERSION_MIN = 7;
 
     /** Only so many errors of a response have a text, so that a request for many partitions gets no huge response. */
-    private static final int ERROR_TEXTS_MAX = 128;
+    static final int ERROR_TEXTS_MAX = 128;
 
     private static final short ACKS_ALL = -1;
 
@@ -423,7 +423,9 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 if (ended.getAndSet(true)) {
                     return;
                 }
-                error = header != null && header.isIdempotent() ? gaps.errorFor(user, queue, header, result) : result;
+                error = header != null && header.isIdempotent()
+                        ? gaps.errorFor(user, call.clientSoftware(), queue, header, result)
+                        : result;
                 // A disconnect makes a producer with acks=0 refresh its metadata, but loses its requests in flight.
                 if (error != KafkaError.NONE
                         && error != KafkaError.NOT_ENOUGH_REPLICAS
@@ -447,7 +449,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     }
 
     private static KafkaError errorOf(BrokerError error) {
-        return switch (error.retriableIfFenced().code()) {
+        return switch (error.retriableIfTemporary().code()) {
             case TOPIC_NOT_FOUND -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
             case ILLEGAL_TOPIC -> KafkaError.INVALID_TOPIC_EXCEPTION;
             case UNAUTHORIZED, FORBIDDEN -> KafkaError.TOPIC_AUTHORIZATION_FAILED;

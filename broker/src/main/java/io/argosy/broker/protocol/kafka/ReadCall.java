@@ -74,7 +74,7 @@ abstract class ReadCall<R, T> implements Completion<List<T>> {
     abstract KafkaError unreadable();
 
     final KafkaError toKafkaError(BrokerError error) {
-        return switch (error.retriableIfFenced().code()) {
+        return switch (error.retriableIfTemporary().code()) {
             case OFFSET_NOT_FOUND -> KafkaError.OFFSET_OUT_OF_RANGE;
             case TOPIC_NOT_FOUND, NOT_FOUND, ILLEGAL_TOPIC -> KafkaError.UNKNOWN_TOPIC_OR_PARTITION;
             case FORBIDDEN, UNAUTHORIZED -> call.rejected(KafkaError.TOPIC_AUTHORIZATION_FAILED, error.text());

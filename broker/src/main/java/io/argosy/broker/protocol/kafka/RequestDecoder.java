@@ -105,7 +105,7 @@ final class RequestDecoder {
     }
 
     private @Nullable List<Object> readArray(WireType element) {
-        int length = checkLength(flexible ? readVarint() - 1 : in.getInt(), ARRAY_ELEMENTS_MAX);
+        int length = checkLength(flexible ? readVarint(in) - 1 : in.getInt(), ARRAY_ELEMENTS_MAX);
         if (length < 0) {
             return null;
         }
@@ -122,7 +122,7 @@ final class RequestDecoder {
     }
 
     private @Nullable String readString() {
-        int length = checkLength(flexible ? readVarint() - 1 : in.getShort(), Short.MAX_VALUE);
+        int length = checkLength(flexible ? readVarint(in) - 1 : in.getShort(), Short.MAX_VALUE);
         if (length < 0) {
             return null;
         }
@@ -131,7 +131,7 @@ final class RequestDecoder {
     }
 
     private @Nullable ByteString readBytes(boolean view) {
-        int length = checkLength(flexible ? readVarint() - 1 : in.getInt(), Integer.MAX_VALUE);
+        int length = checkLength(flexible ? readVarint(in) - 1 : in.getInt(), Integer.MAX_VALUE);
         if (length < 0) {
             return null;
         }
@@ -143,14 +143,14 @@ final class RequestDecoder {
 
     /** The tagged fields of the supported requests matter only between Kafka's own brokers. */
     private void skipTaggedFields() {
-        for (int left = flexible ? readVarint() : 0; left > 0; left--) {
+        for (int left = flexible ? readVarint(in) : 0; left > 0; left--) {
             countField();
-            readVarint();
-            skip(checkLength(readVarint(), Integer.MAX_VALUE));
+            readVarint(in);
+            skip(checkLength(readVarint(in), Integer.MAX_VALUE));
         }
     }
 
-    private int readVarint() {
+    static int readVarint(ByteBuffer in) {
         long value = 0;
         for (int shift = 0; shift < Integer.SIZE; shift += 7) {
             byte next = in.get();

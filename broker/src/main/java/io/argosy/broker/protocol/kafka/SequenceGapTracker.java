@@ -26,25 +26,50 @@ final class SequenceGapTracker {
     /** The batches that directly follow a temporarily rejected one, oldest first. */
     private final Set<Position> afterGaps = new LinkedHashSet<>();
 
+    /** The batches of librdkafka that have had a temporary error, oldest first. */
+    private final Set<Position> retried = new LinkedHashSet<>();
+
     /** Records the result of an idempotent producer's batch, and returns the error that the client must get. */
-    synchronized KafkaError errorFor(String user, QueueName queue, RecordBatch batch, KafkaError error) {
-        if (error == KafkaError.NONE && afterGaps.isEmpty()) {
+    synchronized KafkaError errorFor(
+            String user, String software, QueueName queue, RecordBatch batch, KafkaError error) {
+        if (error == KafkaError.NONE && afterGaps.isEmpty() && retried.isEmpty()) {
             return error;
         }
-        boolean followsGap = afterGaps.remove(position(user, queue, batch, 0));
+        Position own = position(user, queue, batch, 0);
+        boolean followsGap = afterGaps.remove(own);
         boolean outOfSequence =
                 error == KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER || error == KafkaError.UNKNOWN_PRODUCER_ID;
         KafkaError reported = followsGap && outOfSequence ? KafkaError.NOT_ENOUGH_REPLICAS : error;
-        Position next = position(user, queue, batch, batch.count());
-        switch (reported) {
-            case NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION ->
-                afterGaps.add(next);
-            default -> afterGaps.remove(next);
+        boolean librdkafka = software.contains("rdkafka") || software.startsWith("confluent-kafka");
+        if (librdkafka && !followsGap && batch.baseSequence() > 0) {
+            reported = avoidFatalError(reported, retried.contains(own));
         }
-        if (afterGaps.size() > GAPS_MAX) {
-            afterGaps.remove(afterGaps.iterator().next());
-        }
+        boolean temporary = switch (reported) {
+            case NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION -> true;
+            default -> false;
+        };
+        update(afterGaps, position(user, queue, batch, batch.count()), temporary);
+        update(retried, own, temporary && librdkafka);
         return reported;
+    }
+
+    /**
+     * librdkafka restarts its sequence if a first attempt gets UNKNOWN_PRODUCER_ID, but stops permanently if a retry does. So
+     * a deleted topic reports that error at once, before it is created again. A retry gets an error that fails only its batch.
+     */
+    private static KafkaError avoidFatalError(KafkaError error, boolean isRetry) {
+        if (isRetry) {
+            return error == KafkaError.UNKNOWN_PRODUCER_ID ? KafkaError.INVALID_RECORD : error;
+        }
+        return error == KafkaError.UNKNOWN_TOPIC_OR_PARTITION ? KafkaError.UNKNOWN_PRODUCER_ID : error;
+    }
+
+    private static void update(Set<Position> positions, Position position, boolean present) {
+        if (!present) {
+            positions.remove(position);
+        } else if (positions.add(position) && positions.size() > GAPS_MAX) {
+            positions.remove(positions.iterator().next());
+        }
     }
 
     private static Position position(String user, QueueName queue, RecordBatch batch, int skippedRecords) {

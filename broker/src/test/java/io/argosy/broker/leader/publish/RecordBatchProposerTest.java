@@ -273,6 +273,6 @@ class RecordBatchProposerTest extends SendFixture {
         return outcome instanceof Outcome.Done<Result> done
                 ? done.result().outcome().status() + " "
                         + done.result().outcome().baseOffset()
-                : outcome.error().orElseThrow().retriableIfFenced().code().name();
+                : outcome.error().orElseThrow().retriableIfTemporary().code().name();
     }
 }

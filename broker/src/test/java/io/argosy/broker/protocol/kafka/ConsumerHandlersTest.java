@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.GroupCompletion;
@@ -16,7 +17,12 @@ import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
@@ -36,6 +42,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -108,6 +115,32 @@ class ConsumerHandlersTest {
         sendFetch(1);
         assertThat(fetchError()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         assertThat(offsetFetchError("g")).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void topicThatBlocksReadsGivesEmptyFetchesUntilItOpens() {
+        leader.commit(new PublishRecords(
+                1,
+                leader.topics.topic("t").orElseThrow().topicId(),
+                0,
+                0,
+                0,
+                RecordBatch.of(TestRecordBatch.of("a").bytes())));
+        for (TopicPermission permission : List.of(TopicPermission.WRITE, TopicPermission.READ)) {
+            leader.commit(new ConfigureTopic(
+                    1, "t", TestSettings.topic(Optional.empty(), Optional.of(permission), OptionalInt.empty())));
+            sendFetch(1);
+            assertThat(channel.outboundMessages()).hasSize(permission.mayRead() ? 1 : 0);
+            timers.advance(Duration.ofSeconds(1));
+            var partition = new FetchResponseData(receive(), FETCH_VERSION)
+                    .responses()
+                    .get(0)
+                    .partitions()
+                    .get(0);
+            assertThat(partition.errorCode()).isZero();
+            assertThat(partition.highWatermark()).isEqualTo(1);
+            assertThat(partition.records().sizeInBytes() > 0).isEqualTo(permission.mayRead());
+        }
     }
 
     @Test

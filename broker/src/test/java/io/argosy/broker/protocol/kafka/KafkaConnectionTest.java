@@ -37,6 +37,7 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -182,7 +183,8 @@ class KafkaConnectionTest {
 
     @ParameterizedTest
     @CsvSource({
-        "010000010000000b, INVALID_FRAME",
+        "064000010000000b, INVALID_FRAME",
+        "010000010001000b, INVALID_FRAME",
         "ffffffff0000000b, INVALID_FRAME",
         "000000090000000b, INVALID_FRAME",
         "00ffffff0000000c, UNSUPPORTED_API",
@@ -197,23 +199,28 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void largestFrameWaitsForMemoryAndHoldsItUntilItsWorkerHasRun() throws Exception {
+    void largeFrameWaitsForMemoryAndHoldsItUntilItsWorkerHasRun() throws Exception {
         client.send(produce(1 << 20), 3);
         var first = produces.take();
         first.startNext();
-        int room = KafkaConnection.FRAME_BYTES_MAX
-                + Integer.BYTES
-                - KafkaTestClient.frame(produce(0), 3, 0, "test").length;
-        var sent = CompletableFuture.runAsync(() -> client.send(produce(room), 3), Background.THREADS);
+        limits.requestBudget().forceReserve(19 << 20);
+        var sent = CompletableFuture.runAsync(() -> client.send(produce(4 << 20), 3), Background.THREADS);
         await().until(() -> !first.owner.context().channel().config().isAutoRead());
-        assertThat(limits.requestBudget().usedBytes()).isLessThan(2 << 20);
+        assertThat(limits.requestBudget().usedBytes()).isLessThan(21 << 20);
         first.respond(PRODUCED);
         var second = produces.take();
         sent.join();
+        limits.requestBudget().release(19 << 20);
         second.execute(() -> {});
         resetAndAwaitCancel(second);
-        assertThat(limits.requestBudget().usedBytes()).isGreaterThan(16 << 20);
+        assertThat(limits.requestBudget().usedBytes()).isGreaterThan(4 << 20);
         workerTasks.take().run();
+    }
+
+    @Test
+    void firstRequestOfAConnectionCanBeLarge() {
+        ProduceResponseData response = client.call(produce(17 << 20), 3);
+        assertThat(ProduceHandlerTest.describe(response)).isEqualTo("MESSAGE_TOO_LARGE");
     }
 
     @Test

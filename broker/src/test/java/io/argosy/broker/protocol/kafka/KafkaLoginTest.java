@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
 import javax.security.sasl.SaslClient;
@@ -355,21 +356,21 @@ class KafkaLoginTest {
     }
 
     @Test
-    void rateQuotaDelaysEachRequestOnceOnAllConnectionsOfTheUser() throws Exception {
+    void rateQuotaDelaysOnlyAConnectionThatIgnoresItsThrottleTime() throws Exception {
         Client first = loggedIn();
         Client second = loggedIn();
         settings.getUsersBuilder(0).setMessagesIn(1);
         applySettings();
+        assertThat(Stream.generate(first::isServed).limit(4)).containsOnly(true);
         first.send(new ProduceRequestData(), 3);
-        assertThat(first.receive(new ProduceResponseData(), 3).throttleTimeMs()).isBetween(1999, 2000);
+        assertThat(first.receive(new ProduceResponseData(), 3).throttleTimeMs()).isBetween(13_999, 14_000);
         first.send(new ApiVersionsRequestData(), 0);
         first.receive();
-        assertThat(List.of(first.isServed(), second.isServed())).containsOnly(false);
-        timers.advance(Duration.ofSeconds(2));
-        first.receive();
-        timers.advance(
-                Duration.ofMillis(second.receive(new ProduceResponseData(), 3).throttleTimeMs() + 1));
-        assertThat(List.of(second.isServed(), first.isServed())).containsExactly(true, false);
+        assertThat(Stream.generate(second::isServed).limit(6)).containsExactly(true, true, true, true, true, false);
+        timers.advance(Duration.ofMillis(13_999));
+        assertThat(Stream.generate(first::isServed).limit(6)).containsExactly(true, true, true, true, true, false);
+        timers.advance(Duration.ofSeconds(15));
+        second.receive();
         settings.getUsersBuilder(0).clearMessagesIn();
         applySettings();
         timers.advance(Duration.ofSeconds(1));

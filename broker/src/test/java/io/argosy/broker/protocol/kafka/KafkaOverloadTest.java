@@ -76,6 +76,22 @@ class KafkaOverloadTest extends ProduceFixture {
     }
 
     @Test
+    void requestForManyPartitionsWaitsForTheMemoryOfItsDecodedForm() {
+        TestRecordBatch[] batches = new TestRecordBatch[100];
+        Arrays.fill(batches, TestRecordBatch.of("a"));
+        limits.requestBudget().forceReserve(2 << 20);
+        new Client().send(produce("t", batches).setAcks((short) 0));
+        // Others take all memory between the grant for the frame and its decoding.
+        limits.requestBudget().release(2 << 20);
+        limits.requestBudget().forceReserve(2 << 20);
+        run(Duration.ofMinutes(1));
+        assertThat(leader.queues.appendedCount()).isZero();
+        limits.requestBudget().release(2 << 20);
+        run(Duration.ofSeconds(1));
+        assertThat(leader.queues.appendedCount()).isEqualTo(100);
+    }
+
+    @Test
     void brieflyFullTopicDelaysBatchesWithoutSequenceNumbers() {
         fillTopic();
         Client client = new Client().send(one("t").setAcks((short) 0), one("t"), one("t"));

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.AccessSettings;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ClusterMetadataApi;
@@ -14,11 +15,14 @@ import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.protocol.common.ProtocolMetrics;
 import io.argosy.broker.protocol.common.ProtocolMetrics.RequestMeter;
+import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
+import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.records.RecordBatch;
@@ -40,6 +44,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
@@ -196,6 +201,37 @@ class ProduceHandlerTest {
         assertThat(partitions(response).get(0).logStartOffset()).isZero();
         identifyAs("apache-kafka-java");
         assertThat(send(1)).isEqualTo("OUT_OF_ORDER_SEQUENCE_NUMBER");
+    }
+
+    @Test
+    void librdkafkaRestartsItsSequenceAsSoonAsItsTopicIsDeleted() {
+        identifyAs("confluent-kafka-python");
+        send(0);
+        leader.commit(new DeleteTopic(1, "t"));
+        assertThat(Stream.of(1, 2).map(this::send)).containsOnly("UNKNOWN_PRODUCER_ID");
+        List<ProduceRequestData> restarted = Stream.of(0, 1)
+                .map(sequence -> produce("t", TestRecordBatch.of("a").producer(7, 1, sequence)))
+                .toList();
+        assertThat(restarted.stream().map(this::send)).containsOnly("UNKNOWN_TOPIC_OR_PARTITION");
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(1)));
+        assertThat(restarted.stream().map(this::send)).containsExactly("offset 0", "offset 1");
+    }
+
+    @Test
+    void retryOfAForgottenLibrdkafkaProducerFailsOnlyItsBatches() {
+        identifyAs("librdkafka");
+        send(0);
+        leader.nowMillis.addAndGet(Duration.ofDays(8).toMillis());
+        sendDuring(new ProposeResult.Busy("full"), 1);
+        assertThat(Stream.of(2, 1, 2, 3).map(this::send))
+                .containsExactly("NOT_ENOUGH_REPLICAS", "INVALID_RECORD", "INVALID_RECORD", "UNKNOWN_PRODUCER_ID");
+    }
+
+    @Test
+    void readOnlyTopicIsRetriable() {
+        leader.commit(new ConfigureTopic(
+                1, "t", TestSettings.topic(Optional.empty(), Optional.of(TopicPermission.READ), OptionalInt.empty())));
+        assertThat(send(0)).isEqualTo("NOT_ENOUGH_REPLICAS");
     }
 
     @Test
@@ -392,7 +428,7 @@ class ProduceHandlerTest {
             topicLookups.release();
             return switch (topic) {
                 case "spread" -> Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, "spread"));
-                case "fenced" -> Optional.of(BrokerError.fenced("handing over"));
+                case "fenced" -> Optional.of(BrokerError.temporarilyForbidden("handing over"));
                 default -> Optional.empty();
             };
         }

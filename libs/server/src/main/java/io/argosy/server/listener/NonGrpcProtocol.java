@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * A protocol that shares the client port with gRPC, such as RocketMQ remoting or Kafka. Its connections start with a
- * zero byte, or with a TLS handshake without ALPN.
+ * frame size, or with a TLS handshake without ALPN.
  */
 public interface NonGrpcProtocol {
 

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects the protocol of a connection from its first byte: 0x16 for a TLS handshake, the letter P for HTTP/2, and 0
- * for RocketMQ's remoting protocol. Any other byte is treated as plaintext HTTP/2, whose handler then closes the
+ * Detects the protocol of a connection from its first byte: 0x16 for a TLS handshake, the letter P for HTTP/2, and 0 to 6
+ * for RocketMQ's remoting protocol and Kafka. Any other byte is treated as plaintext HTTP/2, whose handler then closes the
  * connection.
  */
 public abstract class TlsDetector extends ByteToMessageDecoder {
 
     private static final int TLS_HANDSHAKE = 0x16;
-    private static final int REMOTING_FIRST_BYTE = 0;
+    private static final int FRAME_FIRST_BYTE_MAX = 6;
 
     /**
      * How long a rejected connection stays open, so that the client can receive the error. The time is short because
@@ -32,8 +32,7 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
     protected abstract void onDetected(ChannelHandlerContext channel, boolean encrypted);
 
     /**
-     * Handles a connection that starts with a zero byte, as every frame of RocketMQ's remoting protocol below 16 MiB
-     * does.
+     * Handles a connection that starts with the size of a remoting or Kafka frame, which has at most 100 MiB.
      *
      * @return false to treat the connection as plaintext HTTP/2 instead
      */
@@ -78,7 +77,7 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
     @Override
     protected final void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
         int first = in.getUnsignedByte(in.readerIndex());
-        if (first != REMOTING_FIRST_BYTE || !acceptRemoting(channel)) {
+        if (first > FRAME_FIRST_BYTE_MAX || !acceptRemoting(channel)) {
             onDetected(channel, first == TLS_HANDSHAKE);
         }
         // Removing this decoder passes the buffered bytes, including the first byte, to the next handler.
