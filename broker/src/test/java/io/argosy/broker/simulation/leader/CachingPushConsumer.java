@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.leader;
 
+import com.google.protobuf.MessageLite;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.ReceiveMessageRequest;
@@ -21,6 +22,7 @@ final class CachingPushConsumer extends PushConsumer {
 
     private final boolean unstable;
     private int capacity = CAPACITY_MIN;
+    private int disconnectsLeft;
 
     CachingPushConsumer(
             BrokerSimulation simulation,
@@ -31,6 +33,8 @@ final class CachingPushConsumer extends PushConsumer {
             SplittableRandom random) {
         super(simulation, name, group, expressions, "JAVA", processingMillis, random);
         this.unstable = random.nextInt(3) == 0;
+        Script.Scenario scenario = Script.Scenario.of(simulation.script().seed());
+        this.disconnectsLeft = scenario == Script.Scenario.NONE || scenario == Script.Scenario.LEASES ? 3 : 0;
     }
 
     @Override
@@ -41,6 +45,20 @@ final class CachingPushConsumer extends PushConsumer {
     @Override
     String describeBehavior() {
         return super.describeBehavior() + ", version 5.2.0" + (unstable ? ", changing assignments" : "");
+    }
+
+    /** Breaks the connection under a few responses, which the faults of the script rarely do. */
+    @Override
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen, Connection.Arrival arrival) {
+        super.onResponseSent(request, responses, connectionIsOpen, arrival);
+        boolean faultsAllowed = simulation.time().nanos() < simulation.script().durationMillis() * VirtualTime.MILLI;
+        if (faultsAllowed && disconnectsLeft > 0 && !messages(responses).isEmpty() && random.nextInt(6) == 0) {
+            disconnectsLeft--;
+            schedule(0, () -> {
+                onDisconnected();
+                disconnect();
+            });
+        }
     }
 
     @Override
