@@ -310,8 +310,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
                 return;
             }
-            // Other calls include one-way offset commits and transaction decisions, which no client retries.
-            if (sink.isCancelled() && called.messages() != LeaderOnlyRpcMethod.MessageFlow.NONE) {
+            // A call without a user agent comes from a remoting client. It may be one-way, and is then never retried.
+            if (sink.isCancelled() && !caller.getUserAgent().isEmpty()) {
                 limits.loadShedding().countDroppedRequest();
                 return;
             }

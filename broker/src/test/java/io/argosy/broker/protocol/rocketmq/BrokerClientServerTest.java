@@ -37,7 +37,9 @@ import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.CallOptions;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -140,13 +142,18 @@ final class BrokerClientServerTest {
         assertThat(response.get(21).hasDeliveryTimestamp()).isTrue();
     }
 
-    @Test
-    void forwardedSendThatIsCanceledWhileItWaitsAtTheLeaderIsNotStored() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void canceledSendThatWaitsAtTheLeaderIsStoredOnlyIfItMayBeOneWay(boolean remoting) {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-argosy-user-agent", Metadata.ASCII_STRING_MARSHALLER), remoting ? "" : "grpc");
         FakeReplica leader = group.replica(2);
         leader.timers.freeze();
         group.replica(1).leadership.becomeFollower(1, 2);
         SingleReplicaClient client = clientOf(1);
-        var canceled = client.futureStub().sendMessage(SingleReplicaClient.newSendRequest("canceled"));
+        var canceled = client.futureStub()
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .sendMessage(SingleReplicaClient.newSendRequest("canceled"));
         await().until(() -> leader.clientLimits.requestBudget().usedBytes() > 0);
         canceled.cancel(true);
         await().until(() -> leader.clientLimits.requestBudget().usedBytes() == 0);
@@ -154,7 +161,7 @@ final class BrokerClientServerTest {
         group.elect(2);
 
         assertThat(sendAndGetStatusCode(client.blockingStub(), "wanted")).isEqualTo(Code.OK);
-        assertThat(group.store.messageIds()).containsExactly("wanted");
+        assertThat(group.store.messageIds()).isEqualTo(remoting ? List.of("canceled", "wanted") : List.of("wanted"));
     }
 
     @ParameterizedTest
