@@ -71,3 +71,49 @@ run_benchmark() {
   run_logged "$dir/results.txt" "$(jdk_java)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData \
     -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain "${@:2}" --dir "$dir"
 }
+
+shaded_jar() { compgen -G "$1/client/shaded/target/argosy-client-*.jar" | sed -n 1p; }
+# An older checkout has the CLI module at the top level.
+libraries() { compgen -G "$1/tools/cli/target/argosy-cli/lib" || compgen -G "$1/cli/target/argosy-cli/lib"; }
+
+# Turns the value of --baseline into a directory, and sets baseline_commit if build_baseline must create it.
+resolve_baseline() {
+  baseline_commit=''
+  if [ -n "$baseline" ] && [ -d "$(absolute "$baseline")" ]; then
+    baseline=$(absolute "$baseline")
+    libraries "$baseline" >/dev/null || reject "$baseline is not a built Argosy checkout"
+    [ "${BENCH_CLIENT:-}" = plain ] || [ "$baseline" -ef . ] || [ -n "$(shaded_jar "$baseline")" ] ||
+      reject "$baseline has no shaded client; run 'mvn package -DskipTests' there, or set BENCH_CLIENT=plain"
+  elif [ -n "$baseline" ]; then
+    baseline_commit=$(git rev-parse --quiet --verify "$baseline^{commit}" 2>/dev/null) ||
+      reject "--baseline takes a built checkout or a commit, not '$baseline'"
+    baseline=$dir/commits/$baseline_commit
+  fi
+}
+
+build_baseline() {
+  if [ -n "$baseline_commit" ] && [ ! -f "$baseline/target/complete" ]; then
+    echo "==> building the baseline in $baseline"
+    mkdir -p "$baseline"
+    git archive "$baseline_commit" | tar -x -C "$baseline"
+    (cd "$baseline" && run_maven -pl :argosy-cli,:argosy-client package && touch target/complete)
+  fi
+}
+
+# copy_build CHECKOUT NAME: the copy has no class archive and no sources, so both builds start alike and neither is rebuilt.
+copy_build() {
+  mkdir -p "$dir/builds/$2/client/shaded/target"
+  cp -R "$1/scripts" "$(libraries "$1")" "$dir/builds/$2"
+  [ "${BENCH_CLIENT:-}" = plain ] || cp "$(shaded_jar "$1")" "$dir/builds/$2/client/shaded/target"
+}
+
+# find_network_namespace SYSTEMS: sets isolated to a command prefix. RocketMQ listens on all interfaces, so everything runs
+# in a network namespace that has only loopback.
+find_network_namespace() {
+  # shellcheck disable=SC2016
+  isolated=(unshare --map-root-user --net bash -c 'ip link set lo up && BENCH_NAMESPACE=$(readlink /proc/self/ns/net) exec "$@"' -)
+  if ! "${isolated[@]}" true 2>/dev/null; then
+    isolated=()
+    [[ $1 != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
+  fi
+}

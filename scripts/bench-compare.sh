@@ -17,7 +17,7 @@ Warms up each system, measures the systems in alternating rounds, and updates th
 scripts/bench.sh publishes nothing.
 The published parts take about two hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
 
-  --parts P,...        run only these parts (default: all of the following except fifo-pause)
+  --parts P,...        run only these parts (default: all of the following except leader-kill and fifo-pause)
                          throughput        batched sends of 1 KiB and 100 B against Kafka, and the disk's write limit
                          throughput-1k     the same without 100 B
                          latency           2,000 sends per second, reading a backlog, and both together, against Kafka
@@ -30,8 +30,8 @@ The published parts take about two hours on two cores, and need 12 GiB of memory
                          consume-remoting  send, consume and acknowledge with that client, against RocketMQ
                          consume-grpc      the same with the RocketMQ gRPC client
                          queues            50,000 queues against 8 queues
-                         leader-kill       failover time of producers and consumers on all systems; one kill per round
-                         fifo-pause        the same for FIFO messages on Argosy, with all three clients at once
+                         leader-kill       scripts/bench-failover.sh with one leader kill per round; for RabbitMQ, the part failover
+                         fifo-pause        the same on Argosy only
                          delay             throughput-1k, consume and end-to-end with 1 ms between replicas; needs nft
   --systems S,...      measure only argosy and these of kafka, rocketmq and rabbitmq (default: all)
   --baseline BUILD     also measure another Argosy: a built checkout, or a commit, which is built once in DIR/commits. The
@@ -109,7 +109,7 @@ list_rows() {
   read_table configurations | awk -F '|' '$4 { printf "  %-25s THROUGHPUT: %s%s\n", $1, $4, $5 ? "; LATENCY: " $5 : "" }'
 }
 
-parts=throughput,latency,consume,end-to-end,kafka-tools,fsync,kafka-tools-fsync,remoting,consume-remoting,consume-grpc,queues,leader-kill,delay
+parts=throughput,latency,consume,end-to-end,kafka-tools,fsync,kafka-tools-fsync,remoting,consume-remoting,consume-grpc,queues,delay
 dir=$PWD/data/bench selected=kafka,rocketmq,rabbitmq rounds=5 baseline='' publish=yes options=()
 rows='' against='' only='' report=no durations=() quick='' quick_options=() other_option=''
 while [ $# -gt 0 ]; do
@@ -155,7 +155,7 @@ if [ "$report" = yes ]; then
 fi
 
 # Select the parts. "available" collects the configurations of the unpublished ones, and "systems" those to download.
-available='' configurations='' systems=''
+available='' configurations='' systems='' failover_systems=''
 # add_part SYSTEM...: selects the published part $part, which compares Argosy with these systems.
 add_part() {
   options+=(--parts "${part//-/_}")
@@ -169,8 +169,8 @@ for part in ${parts//,/ }; do
     consume | end-to-end | delay) add_part kafka rabbitmq ;;
     remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;
     consume-grpc) add_part rocketmq; configurations+=' argosy-official' ;;
-    leader-kill) add_part kafka rocketmq rabbitmq ;;
-    fifo-pause) add_part; configurations+=' argosy-classic argosy-official' ;;
+    leader-kill) failover_systems=argosy,$selected ;;
+    fifo-pause) failover_systems=${failover_systems:-argosy} ;;
     queues) add_part ;;
     *)
       found=no
@@ -206,22 +206,18 @@ while IFS='|/' read -r name system _; do
     configurations+=" $name" systems+=" $system"
   fi
 done < <(read_table configurations)
-shaded_jar() { compgen -G "$1/client/shaded/target/argosy-client-*.jar" | sed -n 1p; }
-# An older checkout has the CLI module at the top level.
-libraries() { compgen -G "$1/tools/cli/target/argosy-cli/lib" || compgen -G "$1/cli/target/argosy-cli/lib"; }
-baseline_commit=''
-if [ -n "$baseline" ] && [ -d "$(absolute "$baseline")" ]; then
-  baseline=$(absolute "$baseline")
-  libraries "$baseline" >/dev/null || reject "$baseline is not a built Argosy checkout"
-  [ "${BENCH_CLIENT:-}" = plain ] || [ "$baseline" -ef . ] || [ -n "$(shaded_jar "$baseline")" ] ||
-    reject "$baseline has no shaded client; run 'mvn package -DskipTests' there, or set BENCH_CLIENT=plain"
-elif [ -n "$baseline" ]; then
-  baseline_commit=$(git rev-parse --quiet --verify "$baseline^{commit}" 2>/dev/null) ||
-    reject "--baseline takes a built checkout or a commit, not '$baseline'"
-  baseline=$dir/commits/$baseline_commit
-fi
+resolve_baseline
 [ -z "$baseline" ] || options+=(--baseline "$baseline")
 [ "$publish" = no ] || options+=(--publish)
+
+status=0
+if [ -n "$failover_systems" ]; then
+  scripts/bench-failover.sh --failures kill-leader --trials "$rounds" --dir "$dir" \
+    --parts "$(grep -oE 'argosy|kafka|rocketmq' <<<"$failover_systems" | sort -u | paste -sd , -)" || status=1
+  [[ $failover_systems != *rabbitmq* ]] ||
+    scripts/bench.sh --rows failover --against rabbitmq --configurations rabbitmq --runs 1 --dir "$dir" || status=1
+  [[ ${options[*]} =~ --parts|--workloads ]] || exit $status
+fi
 
 export BENCH_WORK=$dir
 delete_clusters() {
@@ -232,12 +228,7 @@ delete_clusters() {
 }
 prepare_benchmark
 [ -n "$quick" ] || build_class_archive
-if [ -n "$baseline_commit" ] && [ ! -f "$baseline/target/complete" ]; then
-  echo "==> building the baseline in $baseline"
-  mkdir -p "$baseline"
-  git archive "$baseline_commit" | tar -x -C "$baseline"
-  (cd "$baseline" && run_maven -pl :argosy-cli,:argosy-client package && touch target/complete)
-fi
+build_baseline
 if [ -n "$parts$quick" ] && [ "${BENCH_CLIENT:-}" != plain ]; then
   for jar in {client/core,libs/wire,proto}/target/argosy-*.jar; do
     [ "$(shaded_jar .)" -nt "$jar" ] || run_maven -Pcompiled -pl client/shaded package
@@ -247,29 +238,16 @@ fi
 # If a download fails, only the runs that need it fail.
 for system in $(xargs -n 1 <<<"argosy $systems" | sort -u); do "benchmarks/systems/$system.sh" prepare "$configurations" || true; done
 
-# RocketMQ listens on all interfaces, so everything runs in a network namespace that has only loopback.
-# shellcheck disable=SC2016
-isolated=(unshare --map-root-user --net bash -c 'ip link set lo up && BENCH_NAMESPACE=$(readlink /proc/self/ns/net) exec "$@"' -)
-if ! "${isolated[@]}" true 2>/dev/null; then
-  isolated=()
-  [[ $systems != *rocketmq* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
-fi
+find_network_namespace "$systems"
 
 run_harness() {
   run_logged "$dir/bench.log" "${isolated[@]}" "$(jdk_java)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
     -cp "$harness_path" io.argosy.benchmarks.harness.HarnessMain "$@" --dir "$dir" "${durations[@]}"
 }
 
-# copy_build CHECKOUT NAME: the copy has no class archive and no sources, so both builds start alike and neither is rebuilt.
-copy_build() {
-  mkdir -p "$dir/builds/$2/client/shaded/target"
-  cp -R "$1/scripts" "$(libraries "$1")" "$dir/builds/$2"
-  [ "${BENCH_CLIENT:-}" = plain ] || cp "$(shaded_jar "$1")" "$dir/builds/$2/client/shaded/target"
-}
-
 if [ -z "$quick" ]; then
   run_harness compare --commit "$commit" --rounds "$rounds" --systems "argosy,$selected" "${options[@]}"
-  exit
+  exit $status
 fi
 if [[ ${quick_options[*]} = *--profile* ]]; then
   benchmarks/systems/profile.sh prepare

@@ -11,6 +11,12 @@ if [ -n "${BENCH_BUILD:-}" ]; then work=$BENCH_WORK/$BENCH_BUILD base=$BENCH_BAS
 cluster() { local command=$1; shift; "$checkout/scripts/cluster.sh" "$command" "$@" --dir "$work" --base-port "$base"; }
 export ARGOSY_PROFILE=none ARGOSY_ENDPOINTS=127.0.0.1:$base ARGOSY_SECRET_FILE=$work/cluster.secret
 if [ -f "$work/variant" ]; then ARGOSY_FLUSH=$(cat "$work/variant"); export ARGOSY_FLUSH; fi
+kafka_endpoints=127.0.0.1:$((base + 10)),127.0.0.1:$((base + 20)),127.0.0.1:$((base + 30))
+
+is_ready() (
+  exec 3<>"/dev/tcp/127.0.0.1/$((base + 10 * $1 + 3))" && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 &&
+    read -r -t 2 _ code _ <&3 && [ "$code" = 200 ]
+)
 
 case ${1:-} in
   prepare)
@@ -43,6 +49,14 @@ case ${1:-} in
     ;;
   delete-topic) "$home/scripts/argosy" topic delete "$2" --permanent --yes >/dev/null ;;
   leader) cluster leader ;;
+  endpoints) if [ "$2" = KAFKA ]; then echo "$kafka_endpoints"; else echo "$ARGOSY_ENDPOINTS"; fi ;;
+  pid) cat "$work/broker-$2.pid" ;;
+  await-healthy)
+    # A leader that has just resumed needs an election timeout to notice that it was deposed.
+    sleep 1
+    for n in 1 2 3; do retry is_ready $n; done
+    retry cluster leader
+    ;;
   bench)
     shift
     # An older baseline checkout has the CLI module at the top level.
@@ -60,7 +74,7 @@ case ${1:-} in
         ;;
       *" --driver kafka "*)
         path="$(bench_path):$BENCH_WORK/kafka/classes:$BENCH_WORK/kafka/lib/*"
-        endpoints=127.0.0.1:$((base + 10)),127.0.0.1:$((base + 20)),127.0.0.1:$((base + 30))
+        endpoints=$kafka_endpoints
         driver_options=(-O topics=control)
         client_flags="$client_flags -Dorg.slf4j.simpleLogger.defaultLogLevel=error"
         ;;

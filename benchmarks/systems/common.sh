@@ -5,6 +5,10 @@
 #   kill N|all           SIGKILL; restart N|all starts the killed replicas
 #   create-topic T Q [KIND], delete-topic T      KIND is the message type: normal, fifo or transaction
 #   bench ARGUMENTS      runs a measurement against it
+# For scripts/bench-failover.sh, all but RabbitMQ's also take:
+#   endpoints FAMILY     prints the addresses for a constant of ClientFamily
+#   pid N                prints the process ID of a replica
+#   await-healthy        waits until all replicas serve, and prints the leader
 # Processes are stopped only by the IDs in their PID files.
 set -euo pipefail
 home=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -79,6 +83,15 @@ wait_port() {
     left=$((left - 1))
     [ "$left" -gt 0 ] || { echo "port $1 did not open; see $2" >&2; return 1; }
     sleep 0.1
+  done
+}
+
+# retry COMMAND...: repeats the command until it succeeds, for at most two minutes.
+retry() {
+  local end=$((SECONDS + 120))
+  until "$@"; do
+    [ $SECONDS -lt $end ] || { echo "$* did not succeed within two minutes" >&2; return 1; }
+    sleep 0.3
   done
 }
 

@@ -73,6 +73,20 @@ start_node() {
     -cp "$work/lib/*" kafka.Kafka "$work/conf/$n.properties"
 }
 
+topics() {
+  "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$work/lib/*" \
+    org.apache.kafka.tools.TopicCommand --bootstrap-server "$endpoints" "$@"
+}
+
+# Prints the node that leads the most partitions. Fails unless all replicas are in sync.
+healthy_leader() {
+  topics --describe | awk '$5 == "Leader:" {
+      if (split($10, replicas, ",") < 3) lagging = 1
+      if ($2 !~ /^__/ && ++led[$6] > most) { most = led[$6]; leader = $6 }
+    }
+    END { if (lagging || !most) exit 1; print leader }'
+}
+
 case ${1:-} in
   prepare) fetch_peer kafka ;;
   start)
@@ -88,6 +102,10 @@ case ${1:-} in
   wipe) for n in 1 2 3; do stop_process "kafka-$n" KILL; done; rm -rf "$data" "$work/logs" ;;
   kill) for n in $(targets "$2"); do stop_process "kafka-$n" KILL; done ;;
   restart) for n in $(targets "$2"); do start_node "$n"; done; for n in $(targets "$2"); do wait_port "$(port "$n")" "$work/logs/$n.log"; done ;;
+  create-topic) topics --create --topic "$2" --partitions "$3" >/dev/null ;;
+  endpoints) echo "$endpoints" ;;
+  pid) cat "$pids/kafka-$2.pid" ;;
+  await-healthy) retry healthy_leader ;;
   bench)
     shift
     # shellcheck disable=SC2086

@@ -115,6 +115,15 @@ wait_master() {
   done
 }
 
+# Prints the master. Fails unless the name server lists all three brokers.
+healthy_leader() {
+  admin clusterList 2>/dev/null | awk -v base=$namesrv '$2 == "RaftNode00" {
+      brokers++
+      if ($3 == 0) { split($4, address, ":"); leader = (address[2] - base) / 10 }
+    }
+    END { if (brokers != 3 || !leader) exit 1; print leader }'
+}
+
 names="rocketmq-1 rocketmq-2 rocketmq-3 rocketmq-proxy rocketmq-namesrv"
 case ${1:-} in
   prepare) fetch_peer rocketmq; fetch_peer official ;;
@@ -159,9 +168,14 @@ case ${1:-} in
   create-topic)
     type=${4:-normal}
     admin updateTopic -c RaftCluster -t "$2" -r "$3" -w "$3" -a "+message.type=${type^^}" >>"$work/logs/admin.log" 2>&1
+    # RocketMQ delivers in order only to an ordered consumer group. This one has the name of the topic.
+    [ "$type" != fifo ] || admin updateSubGroup -c RaftCluster -g "$2" -o true >>"$work/logs/admin.log" 2>&1
     sleep 5
     ;;
   delete-topic) admin deleteTopic -c RaftCluster -t "$2" >>"$work/logs/admin.log" 2>&1 ;;
+  endpoints) if [ "$2" = GRPC ]; then echo 127.0.0.1:$grpc; else echo 127.0.0.1:$namesrv; fi ;;
+  pid) cat "$pids/rocketmq-$2.pid" ;;
+  await-healthy) retry healthy_leader ;;
   bench)
     shift
     case " $* " in

@@ -9,11 +9,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -74,7 +72,6 @@ class RemotingLeaderLossIT {
                     .collect(Collectors.toSet());
             awaitAllReceived(reader, "loss-tx", committed);
 
-            System.out.println("longest pauses in ms: " + longestPauses(sender, decider, reader, puller));
             assertThat(sender.linesStartingWith("refused", NORMAL_TOPIC)).isEmpty();
             assertThat(outOfOrderMessages(reader.linesStartingWith("got", "loss-orderly")))
                     .isEmpty();
@@ -130,40 +127,5 @@ class RemotingLeaderLossIT {
             newest.merge(key, number, Math::max);
         }
         return jumps;
-    }
-
-    private static Map<String, Long> longestPauses(
-            RemotingClientProcess sender,
-            RemotingClientProcess decider,
-            RemotingClientProcess reader,
-            RemotingClientProcess puller) {
-        Map<String, Long> pauses = new LinkedHashMap<>();
-        pauses.put("send", longestPause(sender.linesStartingWith("acked", NORMAL_TOPIC)));
-        pauses.put("send with a selector", longestPause(sender.linesStartingWith("acked", ORDERED_TOPIC)));
-        pauses.put("send in a transaction", longestPause(decider.linesStartingWith("acked", TRANSACTION_TOPIC)));
-        pauses.put("push", longestPause(reader.linesStartingWith("got", "loss-push")));
-        pauses.put("push from one queue", longestPauseOfAnyQueue(reader.linesStartingWith("got", "loss-push")));
-        pauses.put("in order", longestPauseOfAnyQueue(reader.linesStartingWith("got", "loss-orderly")));
-        pauses.put("lite pull from one queue", longestPauseOfAnyQueue(puller.linesStartingWith("got", "loss-lite")));
-        return pauses;
-    }
-
-    private static long longestPauseOfAnyQueue(List<Line> got) {
-        return got.stream()
-                .collect(Collectors.groupingBy(line -> line.field(4), TreeMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .mapToLong(RemotingLeaderLossIT::longestPause)
-                .max()
-                .orElse(0);
-    }
-
-    private static long longestPause(List<Line> lines) {
-        long longest = 0;
-        for (int i = 1; i < lines.size(); i++) {
-            longest = Math.max(
-                    longest, lines.get(i).receivedNanos() - lines.get(i - 1).receivedNanos());
-        }
-        return longest / 1_000_000;
     }
 }

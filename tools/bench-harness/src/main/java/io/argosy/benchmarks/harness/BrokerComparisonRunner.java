@@ -1,8 +1,6 @@
 package io.argosy.benchmarks.harness;
 
 import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY;
-import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY_GRPC_CLIENT;
-import static io.argosy.benchmarks.harness.ComparisonResultLine.ARGOSY_REMOTING_CLIENT;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.KAFKA_FSYNC;
 import static io.argosy.benchmarks.harness.ComparisonResultLine.MACHINE;
@@ -13,7 +11,6 @@ import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_BA
 import static io.argosy.benchmarks.harness.ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES;
 
 import io.argosy.benchmarks.harness.ComparisonResultLine.Kind;
-import io.argosy.benchmarks.harness.LoadWorkerRequest.Action;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,8 +46,6 @@ final class BrokerComparisonRunner {
         CONSUME_REMOTING,
         CONSUME_GRPC,
         QUEUES,
-        LEADER_KILL,
-        FIFO_PAUSE,
         DELAY
     }
 
@@ -86,10 +81,6 @@ final class BrokerComparisonRunner {
 
         Candidate with(Workload otherWorkload, WarmUpPolicy otherWarmUp) {
             return new Candidate(name, system, otherWorkload, otherWarmUp);
-        }
-
-        Map<String, Double> run(Action action, double seconds) throws IOException, InterruptedException {
-            return system.run(LoadWorkerRequest.of(action, workload, seconds));
         }
     }
 
@@ -173,8 +164,6 @@ final class BrokerComparisonRunner {
                                     ROCKETMQ_PROXY,
                                     SYSTEM_ARGOSY_BASELINE));
                 case QUEUES -> measureManyQueues();
-                case LEADER_KILL -> measureFailover();
-                case FIFO_PAUSE -> measureFifoFailover();
                 case DELAY -> measureWithReplicaDelay();
             }
         }
@@ -308,56 +297,6 @@ final class BrokerComparisonRunner {
             measureOnNewTopic(
                     ComparisonWorkload.DELAYED_CONSUME, candidates(ComparisonClients::consumed, ARGOSY, KAFKA));
             measureEndToEnd(ComparisonWorkload.DELAYED_END_TO_END, ARGOSY, RABBITMQ);
-        }
-    }
-
-    private void measureFailover() throws IOException, InterruptedException {
-        ComparisonWorkload row = ComparisonWorkload.FAILOVER;
-        stopAllExcept(row, List.of());
-        runInterleaved(
-                row,
-                candidates(ComparisonClients::lowRate, ARGOSY, KAFKA, RABBITMQ, ROCKETMQ),
-                (candidate, round) -> killLeader(row, List.of(candidate), round, 10));
-    }
-
-    private void measureFifoFailover() throws IOException, InterruptedException {
-        ComparisonWorkload row = ComparisonWorkload.FIFO_FAILOVER;
-        List<Candidate> clients = List.of(
-                new Candidate(ARGOSY, system(ARGOSY), ComparisonClients.fifo(ARGOSY), SHORT_WARM_UP),
-                new Candidate(
-                        ARGOSY_GRPC_CLIENT,
-                        system(ARGOSY),
-                        ComparisonClients.fifo(ComparisonClients.GRPC),
-                        SHORT_WARM_UP),
-                new Candidate(ARGOSY_REMOTING_CLIENT, system(ARGOSY), ComparisonClients.fifo(ROCKETMQ), SHORT_WARM_UP));
-        stopAllExcept(row, List.of());
-        runInterleaved(row, clients.subList(0, 1), (first, round) -> killLeader(row, clients, round, 1));
-    }
-
-    /** Kills the leader of one system while all given clients use it, and restarts it once they have recovered. */
-    private void killLeader(ComparisonWorkload row, List<Candidate> clients, int round, double catchUpSeconds)
-            throws IOException, InterruptedException {
-        for (Candidate client : clients) {
-            warmUp(row, client.with(client.workload, SHORT_WARM_UP));
-        }
-        if (round == 0) {
-            return;
-        }
-        for (Candidate client : clients) {
-            client.run(Action.START_LOAD, 0);
-        }
-        try {
-            clients.get(0).run(Action.KILL_LEADER, 0);
-            for (Candidate client : clients) {
-                try {
-                    var pauses = client.run(Action.FINISH_LOAD, ConsumingSender.TIMEOUT_SECONDS);
-                    recorder.record(Kind.ROUND, row, client.name, round, pauses, Map.of());
-                } catch (IOException e) {
-                    recordFailure(row, client.name, round, e);
-                }
-            }
-        } finally {
-            clients.get(0).run(Action.RESTART_NODE, scaledSeconds(catchUpSeconds));
         }
     }
 

@@ -95,14 +95,9 @@ final class ComparisonClients {
     static Workload lowRate(String client) {
         Workload workload = switch (client) {
             case KAFKA -> Workload.of(KAFKA, Map.of("consumer", "push", "lingerMillis", "0"), "low-rate", 1);
-            case RABBITMQ, ROCKETMQ -> Workload.of(client, Map.of("consumer", "push"), "low-rate", 1);
+            case RABBITMQ -> Workload.of(client, Map.of("consumer", "push"), "low-rate", 1);
             default -> Workload.of(ARGOSY, Map.of("consumer", "push", "lingerMillis", "1"), "low-rate", 1);
         };
         return workload.withRate(LOW_RATE);
-    }
-
-    static Workload fifo(String driver) {
-        return Workload.of(driver, Map.of("consumer", "push", "kind", "fifo", "messageGroups", "8"), "fifo", 8)
-                .withRate(40);
     }
 }

@@ -20,12 +20,6 @@ final class ComparisonMetricNames {
     static final String FAILURES = "failures";
     /** Deliveries of messages that the consumer had already received. */
     static final String DUPLICATES = "duplicates";
-    /** The longest time between two acknowledged sends. */
-    static final String SEND_PAUSE = "sendPauseMillis";
-    /** The longest time between two deliveries, not counting duplicates. */
-    static final String DELIVERY_PAUSE = "deliveryPauseMillis";
-    /** The longest time from send to listener. In a FIFO topic, that is the longest pause of a message group. */
-    static final String LATENCY_MAX = "maxMillis";
     /** Messages per second that a consumer read from a backlog while send latency was being measured. */
     static final String DRAIN_RATE = "drainPerSecond";
     /** Share of the machine's CPU time that was idle while disk I/O was outstanding. */

@@ -24,8 +24,6 @@ record ComparisonResultLine(
 
     static final String ARGOSY = "argosy";
     static final String SYSTEM_ARGOSY_FEW_QUEUES = "argosy-8-queues";
-    static final String ARGOSY_GRPC_CLIENT = "argosy-grpc";
-    static final String ARGOSY_REMOTING_CLIENT = "argosy-remoting";
     /** A second Argosy checkout to compare with. Its results are never published. */
     static final String SYSTEM_ARGOSY_BASELINE = "baseline";
 

@@ -27,7 +27,10 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
         List<ComparisonResultLine> lines = new ArrayList<>();
         if (Files.exists(file)) {
             for (String line : Files.readAllLines(file)) {
-                lines.add(MAPPER.readValue(line, ComparisonResultLine.class));
+                // Files of earlier versions also have failover results, which are not part of the comparison.
+                if (!MAPPER.readTree(line).path("row").asText().endsWith("FAILOVER")) {
+                    lines.add(MAPPER.readValue(line, ComparisonResultLine.class));
+                }
             }
         }
         return new ComparisonResults(lines);

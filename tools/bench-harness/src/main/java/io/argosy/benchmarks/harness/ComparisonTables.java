@@ -334,8 +334,6 @@ final class ComparisonTables {
                 language.selectTranslation(
                         "Kafka's ConsumerPerformance, 1 KiB, 64 partitions",
                         "Kafka 的 ConsumerPerformance，1 KiB，64 个分区");
-            case FAILOVER -> language.selectTranslation("Failover after the leader is killed", "Leader 被终止后的故障转移");
-            case FIFO_FAILOVER -> language.selectTranslation("Failover of FIFO messages", "顺序消息的故障转移");
             case DELAYED_THROUGHPUT -> delayedTitle(ComparisonWorkload.THROUGHPUT_1K);
             case DELAYED_CONSUME -> delayedTitle(ComparisonWorkload.CONSUME);
             case DELAYED_END_TO_END -> delayedTitle(ComparisonWorkload.END_TO_END);
@@ -360,10 +358,6 @@ final class ComparisonTables {
                 language.selectTranslation("Kafka with fsync and TLS", "Kafka，启用 fsync 和 TLS");
             case ComparisonResultLine.ROCKETMQ_PROXY ->
                 language.selectTranslation("RocketMQ with its proxy", "RocketMQ 及其 Proxy");
-            case ComparisonResultLine.ARGOSY_GRPC_CLIENT ->
-                language.selectTranslation("Argosy, RocketMQ gRPC client", "Argosy，RocketMQ gRPC 客户端");
-            case ComparisonResultLine.ARGOSY_REMOTING_CLIENT ->
-                language.selectTranslation("Argosy, RocketMQ remoting client", "Argosy，RocketMQ Remoting 客户端");
             case ComparisonResultLine.MACHINE -> language.selectTranslation("Disk", "磁盘");
             default -> throw new IllegalArgumentException("unknown system " + system);
         };
@@ -381,10 +375,6 @@ final class ComparisonTables {
             case ComparisonMetricNames.P99 -> "p99, ms";
             case ComparisonMetricNames.FAILURES -> language.selectTranslation("Failed sends", "发送失败数");
             case ComparisonMetricNames.DUPLICATES -> language.selectTranslation("Duplicates", "重复投递数");
-            case ComparisonMetricNames.SEND_PAUSE -> language.selectTranslation("Producer pause, ms", "生产者停顿，ms");
-            case ComparisonMetricNames.DELIVERY_PAUSE -> language.selectTranslation("Consumer pause, ms", "消费者停顿，ms");
-            case ComparisonMetricNames.LATENCY_MAX ->
-                language.selectTranslation("Longest time to the listener, ms", "到达监听器的最长时间，ms");
             case ComparisonMetricNames.DRAIN_RATE -> language.selectTranslation("Messages read/s", "读取的消息数/秒");
             case ComparisonMetricNames.IO_WAIT -> language.selectTranslation("I/O wait, %", "I/O 等待，%");
             case ComparisonMetricNames.EXTERNAL_CPU -> language.selectTranslation("Other load, %", "其他负载，%");

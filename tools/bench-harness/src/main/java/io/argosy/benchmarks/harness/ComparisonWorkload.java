@@ -1,17 +1,14 @@
 package io.argosy.benchmarks.harness;
 
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.CLIENT_CPU;
-import static io.argosy.benchmarks.harness.ComparisonMetricNames.DELIVERY_PAUSE;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.DRAIN_RATE;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.DUPLICATES;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.EXTERNAL_CPU;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.FAILURES;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.IO_WAIT;
-import static io.argosy.benchmarks.harness.ComparisonMetricNames.LATENCY_MAX;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.MESSAGES_PER_SECOND;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.P50;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.P99;
-import static io.argosy.benchmarks.harness.ComparisonMetricNames.SEND_PAUSE;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.SERVER_CPU_AFTER_RUN;
 import static io.argosy.benchmarks.harness.ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE;
 
@@ -34,8 +31,6 @@ enum ComparisonWorkload {
     PRODUCER_TOOL(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
     CONSUMER_TOOL(ComparisonResultLine.KAFKA),
-    FAILOVER(ComparisonResultLine.KAFKA),
-    FIFO_FAILOVER(ComparisonResultLine.ARGOSY_GRPC_CLIENT),
     DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
     DELAYED_CONSUME(ComparisonResultLine.KAFKA),
     DELAYED_END_TO_END(ComparisonResultLine.RABBITMQ),
@@ -73,8 +68,6 @@ enum ComparisonWorkload {
             case LATENCY_DURING_DRAIN -> List.of(P99, DRAIN_RATE);
             case DRAIN -> List.of(MESSAGES_PER_SECOND);
             case END_TO_END, DELAYED_END_TO_END -> List.of(P50, P99);
-            case FAILOVER -> List.of(SEND_PAUSE, DELIVERY_PAUSE);
-            case FIFO_FAILOVER -> List.of(LATENCY_MAX);
             case DISK -> List.of();
         };
     }
@@ -108,7 +101,6 @@ enum ComparisonWorkload {
                         EXTERNAL_CPU);
             case END_TO_END, DELAYED_END_TO_END ->
                 List.of(P50, P99, TOTAL_CPU_PER_MESSAGE, DUPLICATES, FAILURES, IO_WAIT, EXTERNAL_CPU);
-            case FAILOVER, FIFO_FAILOVER -> List.of(SEND_PAUSE, DELIVERY_PAUSE, LATENCY_MAX, DUPLICATES, FAILURES);
             case DISK -> List.of(ComparisonMetricNames.DISK_RATE);
         };
     }

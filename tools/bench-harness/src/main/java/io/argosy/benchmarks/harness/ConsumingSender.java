@@ -5,11 +5,9 @@ import io.argosy.benchmarks.Driver;
 import io.argosy.benchmarks.Driver.Completion;
 import io.argosy.benchmarks.Driver.Sender;
 import io.argosy.benchmarks.LoadStatistics;
-import io.argosy.benchmarks.LongestAckPauseTracker;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -20,7 +18,7 @@ import java.util.function.BooleanSupplier;
  */
 final class ConsumingSender implements Sender {
 
-    static final int TIMEOUT_SECONDS = 70;
+    private static final int TIMEOUT_SECONDS = 70;
 
     /** The lag limits are a fraction of a second of work, for batching clients and for the others. */
     private static final int BATCHED_LAG_MAX = 50_000;
@@ -34,9 +32,6 @@ final class ConsumingSender implements Sender {
     private final int lagMax;
     private final Sender sender;
     private final Closeable consumer;
-    private volatile LongestAckPauseTracker sendPauses = new LongestAckPauseTracker();
-    private volatile LongestAckPauseTracker deliveryPauses = new LongestAckPauseTracker();
-    private volatile long lastDeliveredSendNanos = System.nanoTime();
     private volatile boolean consuming;
 
     ConsumingSender(Driver driver, Workload workload) throws Exception {
@@ -52,8 +47,6 @@ final class ConsumingSender implements Sender {
         } else if (paced) {
             long sendNanos = body.getLong(body.position());
             deliveries.recordCompletion(sendNanos);
-            deliveryPauses.onAck(System.nanoTime());
-            lastDeliveredSendNanos = sendNanos;
         } else {
             deliveries.countCompleted(1);
         }
@@ -65,8 +58,6 @@ final class ConsumingSender implements Sender {
         Completion tracked = (messages, failure) -> {
             if (failure != null) {
                 tracker.onSendFailure(sequence);
-            } else if (paced) {
-                sendPauses.onAck(System.nanoTime());
             }
             completion.done(messages, failure);
         };
@@ -102,12 +93,6 @@ final class ConsumingSender implements Sender {
         await(() -> tracker.pendingCount() == 0);
     }
 
-    /** Waits for the delivery of a message that a paced load sends after this call. */
-    void awaitNewDelivery() throws InterruptedException, TimeoutException {
-        long startNanos = System.nanoTime();
-        await(() -> lastDeliveredSendNanos - startNanos > 0);
-    }
-
     private void await(BooleanSupplier condition) throws InterruptedException, TimeoutException {
         long startNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
@@ -126,17 +111,6 @@ final class ConsumingSender implements Sender {
 
     double takeDuplicateCount() {
         return (double) tracker.takeDuplicateCount();
-    }
-
-    /** Returns the longest pauses of a paced load since the last call. */
-    Map<String, Double> takePauses() {
-        Map<String, Double> pauses = Map.of(
-                ComparisonMetricNames.SEND_PAUSE, sendPauses.longestNanos() / 1e6,
-                ComparisonMetricNames.DELIVERY_PAUSE, deliveryPauses.longestNanos() / 1e6,
-                ComparisonMetricNames.LATENCY_MAX, deliveries.takeLatencies().getMaxValue() / 1e6);
-        sendPauses = new LongestAckPauseTracker();
-        deliveryPauses = new LongestAckPauseTracker();
-        return pauses;
     }
 
     @Override

@@ -14,6 +14,7 @@ public final class HarnessMain {
                 QuickCompareCommand.class,
                 BackupBenchmarkCommand.class,
                 ReserveBenchmarkCommand.class,
+                FailoverReportCommand.class,
                 LoadWorkerCommand.class);
     }
 }

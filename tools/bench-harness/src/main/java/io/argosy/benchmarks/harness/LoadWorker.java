@@ -6,7 +6,6 @@ import io.argosy.benchmarks.Driver.Sender;
 import io.argosy.benchmarks.IntervalMeasurements;
 import io.argosy.benchmarks.LoadGenerator;
 import io.argosy.benchmarks.LoadStatistics;
-import io.argosy.benchmarks.NodeControlScript;
 import io.argosy.benchmarks.ProcStatReader;
 import io.argosy.benchmarks.ResourceUsageMeter;
 import java.io.Closeable;
@@ -19,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -32,7 +30,6 @@ final class LoadWorker {
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
     private static final int CONNECT_ATTEMPTS = 10;
     private static final double POLL_SECONDS = 0.005;
-    private static final double STEADY_LOAD_SECONDS = 0.5;
     /** Kafka deletes a topic's files a second after the topic, which must not disturb the next run. */
     private static final double FILE_DELETION_SECONDS = 1.5;
 
@@ -43,8 +40,6 @@ final class LoadWorker {
 
     private record Backlog(Driver driver, String topic, long messages) {}
 
-    private record RunningLoad(LoadGenerator generator, ConsumingSender sender, LoadStatistics sends) {}
-
     /** Sleeps or consumes until a deadline while other threads send, and returns the number of messages consumed. */
     private interface Activity {
         long runUntil(long deadlineNanos) throws Exception;
@@ -52,7 +47,6 @@ final class LoadWorker {
 
     private final DriverFactory factory;
     private final ResourceUsageMeter meter;
-    private final Supplier<NodeControlScript> control;
     private final Map<Map<String, String>, Driver> drivers = new HashMap<>();
     private final Map<String, Sender> senders = new HashMap<>();
     private final Set<String> topics = new HashSet<>();
@@ -63,16 +57,13 @@ final class LoadWorker {
     private final String topicSuffix = "-" + ProcessHandle.current().pid();
 
     private Optional<Backlog> backlog = Optional.empty();
-    private Optional<RunningLoad> runningLoad = Optional.empty();
-    private Optional<String> killedNode = Optional.empty();
 
     /** A tool takes a number of messages instead of a duration, so the rate of its last run sizes the next one. */
     private double toolMessagesPerSecond = 10_000;
 
-    LoadWorker(DriverFactory factory, ResourceUsageMeter meter, Supplier<NodeControlScript> control) {
+    LoadWorker(DriverFactory factory, ResourceUsageMeter meter) {
         this.factory = factory;
         this.meter = meter;
-        this.control = control;
     }
 
     Map<String, Double> run(LoadWorkerRequest request) throws Exception {
@@ -90,10 +81,6 @@ final class LoadWorker {
             case FILL -> fillBacklog(workload, request.messages());
             case DRAIN -> workload.usesTools() ? drainWithTool() : drainBacklog();
             case DELETE_TOPIC -> deleteTopic(workload);
-            case START_LOAD -> startLoad(workload);
-            case KILL_LEADER -> killLeader(workload);
-            case FINISH_LOAD -> finishLoad();
-            case RESTART_NODE -> restartNode(request.seconds());
         };
     }
 
@@ -164,52 +151,6 @@ final class LoadWorker {
         MeasurementWindow window = new MeasurementWindow();
         double rate = stored.driver.tools().orElseThrow().consume(stored.topic, stored.messages);
         return window.endWithRate(stored.messages, rate);
-    }
-
-    private Map<String, Double> startLoad(Workload workload) throws Exception {
-        runningLoad.ifPresent(load -> load.generator.stop());
-        ConsumingSender sender = (ConsumingSender) sender(workload);
-        LoadStatistics sends = new LoadStatistics();
-        runningLoad = Optional.of(
-                new RunningLoad(LoadGenerator.start(workload.profile(), List.of(sender), sends), sender, sends));
-        sender.awaitNewDelivery();
-        sender.takePauses();
-        DeadlineSleeper.sleepSeconds(STEADY_LOAD_SECONDS);
-        return Map.of();
-    }
-
-    private Map<String, Double> killLeader(Workload workload) throws Exception {
-        String leader = Integer.toString(driver(workload).leader(workload.topic()));
-        killedNode = Optional.of(leader);
-        control.get().run("kill", leader);
-        return Map.of();
-    }
-
-    private Map<String, Double> finishLoad() throws Exception {
-        RunningLoad load = runningLoad.orElseThrow(() -> new IllegalStateException("no load was started"));
-        try {
-            load.sender.awaitNewDelivery();
-            DeadlineSleeper.sleepSeconds(STEADY_LOAD_SECONDS);
-            // Once sends have stopped, a gap between deliveries is no longer a pause.
-            Map<String, Double> figures = new TreeMap<>(load.sender.takePauses());
-            load.generator.finish();
-            double lateMillis = load.sender.deliveries().takeLatencies().getMaxValue() / 1e6;
-            figures.merge(ComparisonMetricNames.LATENCY_MAX, lateMillis, Math::max);
-            figures.put(ComparisonMetricNames.DUPLICATES, load.sender.takeDuplicateCount());
-            figures.put(ComparisonMetricNames.FAILURES, (double) load.sends.failedCount());
-            return figures;
-        } finally {
-            load.generator.stop();
-        }
-    }
-
-    private Map<String, Double> restartNode(double catchUpSeconds) throws Exception {
-        if (killedNode.isPresent()) {
-            control.get().run("restart", killedNode.get());
-            killedNode = Optional.empty();
-            DeadlineSleeper.sleepSeconds(catchUpSeconds);
-        }
-        return Map.of();
     }
 
     private Map<String, Double> fillBacklog(Workload workload, long messages) throws Exception {

@@ -29,10 +29,7 @@ final class LoadWorkerCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ObjectMapper mapper = new ObjectMapper();
-        LoadWorker worker = new LoadWorker(
-                benchmarkOptions::openDriver,
-                benchmarkOptions.resourceUsageMeter(),
-                benchmarkOptions::requireControlScript);
+        LoadWorker worker = new LoadWorker(benchmarkOptions::openDriver, benchmarkOptions.resourceUsageMeter());
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             try {

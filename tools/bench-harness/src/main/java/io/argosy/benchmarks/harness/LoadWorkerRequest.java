@@ -23,22 +23,7 @@ record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds,
         DRAIN,
         /** Measures sends while a consumer repeatedly reads the backlog. */
         PRODUCE_DURING_DRAIN,
-        DELETE_TOPIC,
-        /** Starts a paced workload with a consumer, and leaves it running. */
-        START_LOAD,
-        KILL_LEADER,
-        /** Waits until the running workload has recovered, stops it, and reports its longest pauses. */
-        FINISH_LOAD,
-        /** Restarts the killed node, if there is one, and gives it the requested time to catch up. */
-        RESTART_NODE
-    }
-
-    static LoadWorkerRequest of(Action action, Workload workload, double seconds) {
-        return new LoadWorkerRequest(action, workload, 0, seconds, 0);
-    }
-
-    boolean leavesLoadRunning() {
-        return action == Action.START_LOAD || action == Action.KILL_LEADER;
+        DELETE_TOPIC
     }
 
     static LoadWorkerRequest connect(Workload workload) {

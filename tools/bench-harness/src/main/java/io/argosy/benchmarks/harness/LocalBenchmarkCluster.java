@@ -62,7 +62,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         try {
             return worker(request.workload().driver()).call(request);
         } finally {
-            if (setup.suspendWhenIdle && !request.leavesLoadRunning()) {
+            if (setup.suspendWhenIdle) {
                 serverSuspendingProcess = Optional.of(command(List.of(
                                 setup.script.resolveSibling("suspend.sh").toString(), setup.pidDirectory.toString()))
                         .start());

@@ -71,7 +71,7 @@ class BrokerComparisonRunnerTest {
         assertThat(tables.formatReadmeTable().lines().skip(2).filter(line -> line.startsWith("|")))
                 .hasSize(7)
                 .noneMatch(line -> line.contains("not measured"));
-        assertThat(tables.allTables()).contains("| RabbitMQ | 5 |", "| Argosy, RocketMQ remoting client | 5 |");
+        assertThat(tables.allTables()).contains("| RabbitMQ | 5 |");
     }
 
     @Test
@@ -85,15 +85,6 @@ class BrokerComparisonRunnerTest {
                         .containsExactly(40.0);
             }
         }
-    }
-
-    @Test
-    void allThreeClientsRunDuringEachLeaderKill() throws Exception {
-        run(Part.FIFO_PAUSE);
-
-        assertThat(String.join(" ", recordedSteps))
-                .contains(("START_LOAD ".repeat(3) + "KILL_LEADER " + "FINISH_LOAD ".repeat(3) + "RESTART_NODE ")
-                        .repeat(5));
     }
 
     @Test

@@ -1,0 +1,31 @@
+package io.argosy.benchmarks.harness;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The last step of {@code scripts/bench-failover.sh}. The working directory must be the root of a checkout. */
+@Command(name = "failover-report", description = "Prints the results of the failover benchmarks.")
+final class FailoverReportCommand implements Callable<Integer> {
+
+    @Option(names = "--results", required = true)
+    private Path file = Path.of("");
+
+    @Option(names = "--publish")
+    private boolean publish;
+
+    @Override
+    public Integer call() throws IOException {
+        List<JsonNode> lines = FailoverTables.read(file);
+        System.out.println("\n" + FailoverTables.format(lines, DocumentationLanguage.ENGLISH));
+        if (publish) {
+            BenchmarkDocsGenerator.publishFailover(Path.of(""), lines);
+            System.out.println("updated " + BenchmarkDocsGenerator.FAILOVER_RESULTS_FILE + " and the failover pages");
+        }
+        return 0;
+    }
+}
