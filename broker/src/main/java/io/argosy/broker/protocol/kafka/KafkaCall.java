@@ -320,7 +320,12 @@ final class KafkaCall<R> {
 
     /** Ends the call by closing the connection, after the responses to earlier requests. No further request starts. */
     void closeConnection(String reason) {
-        close(CloseCause.REQUEST_FAILED, reason);
+        if (collector == null) {
+            close(CloseCause.REQUEST_FAILED, reason);
+        } else {
+            owner.closeAfterRequest();
+            endWithoutResponse();
+        }
     }
 
     private void close(CloseCause cause, String reason) {

@@ -77,6 +77,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private volatile boolean busy;
     private volatile boolean closing;
     private volatile boolean inputEnded;
+    private volatile boolean closesAfterRequest;
 
     // These fields are used on the connection's thread.
     String softwareName = "";
@@ -162,6 +163,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         closing = true;
     }
 
+    /** Like {@link #stopRequests}, but first reads the rest of a large request. Any thread may call this. */
+    void closeAfterRequest() {
+        closesAfterRequest = true;
+    }
+
     /** Returns whether the client has closed its side of the connection. Any thread may call this. */
     boolean hasInputEnded() {
         return inputEnded;
@@ -236,6 +242,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     }
 
     private Step startNextRequest() {
+        if (closesAfterRequest && largeRequest == null) {
+            closing = true;
+        }
         // The outcome of each step of a login decides how the next bytes are read.
         if (closing || (login.isPending() && !calls.isEmpty())) {
             return Step.BLOCKED;
@@ -330,7 +339,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     private boolean mayStart(KafkaApi<?, ?> api) {
         return context().channel().isWritable()
                 && calls.size() < OPEN_REQUESTS_MAX
-                && (calls.isEmpty() || calls.getLast().mayOverlapWith(api));
+                && (calls.isEmpty() || calls.getLast().mayOverlapWith(api))
+                // Checked last, because another thread sets it just before it lets the next request start.
+                && (!closesAfterRequest || largeRequest != null);
     }
 
     private boolean admitsRequest(KafkaApi<?, ?> api) {

@@ -174,8 +174,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             for (Produce.RequestTopic topic : request.topicData()) {
                 List<Partition> ofTopic =
                         partitions.subList(first, first + topic.partitionData().size());
-                metadata.ensurePinned(call.context(), topic.name())
-                        .ifPresent(error -> ofTopic.forEach(partition -> partition.end(errorOf(error), error.text())));
+                Optional<BrokerError> pinError = metadata.ensurePinned(call.context(), topic.name());
+                ofTopic.forEach(partition -> partition.pinError = pinError);
                 first += ofTopic.size();
             }
         }
@@ -230,8 +230,11 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     && partition.header.hasCodec(RecordCodec.ZSTD)) {
                 partition.end(
                         KafkaError.UNSUPPORTED_COMPRESSION_TYPE, "Zstandard needs a client for Kafka 2.1 or later");
-            } else if (!partition.ended.get() && !partition.isIdempotent()) {
-                if (writer.isBlocked(topic)) {
+            } else if (!partition.isIdempotent()) {
+                if (partition
+                        .pinError
+                        .map(error -> errorOf(error) == KafkaError.NOT_ENOUGH_REPLICAS)
+                        .orElseGet(() -> writer.isBlocked(topic))) {
                     if (mayAwaitBlockedTopic()) {
                         return false;
                     }
@@ -239,12 +242,13 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     rejectedTopics.remove(topic);
                 } else if (rejectedTopics.contains(topic)) {
                     // On a new connection, the client begins with its oldest batch.
-                    call.owner.stopRequests();
+                    call.owner.closeAfterRequest();
                     partition.end(
                             KafkaError.NOT_ENOUGH_REPLICAS,
                             "an earlier batch was rejected; the connection closes to keep the order");
                 }
             }
+            partition.pinError.ifPresent(partition::reject);
             if (!partition.ended.get()) {
                 writer.publish(partition.queue, partition.bytes, partition);
             }
@@ -262,8 +266,19 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             blockedBytes.addAndGet(batchBytes);
             timers.schedule(BLOCKED_POLL_NANOS, () -> {
                 blockedBytes.addAndGet(-batchBytes);
-                scheduleStep();
+                call.execute(() -> runStep(this::retryBlockedTopic));
             });
+        }
+
+        private void retryBlockedTopic() {
+            var prepared = metadata.prepareTopics(
+                    call.context(), () -> request.topicData().stream().map(Produce.RequestTopic::name), call::execute);
+            call.executeWhenDone(
+                    prepared,
+                    () -> runStep(() -> {
+                        pinTopics();
+                        scheduleStep();
+                    }));
         }
 
         private void endPublishing() {
@@ -338,6 +353,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             private final @Nullable RecordBatch header;
 
             private final AtomicBoolean ended = new AtomicBoolean();
+            private Optional<BrokerError> pinError = Optional.empty();
             private KafkaError error = KafkaError.NONE;
             private @Nullable String errorText;
             private volatile long baseOffset = -1;
@@ -392,7 +408,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 // The requests behind a dropped one must not overtake its retry.
                 if (result == KafkaError.NOT_ENOUGH_REPLICAS
                         && (isAbandoned() || (!isIdempotent() && !rejectedTopics.add(queue.topic())))) {
-                    call.owner.stopRequests();
+                    call.owner.closeAfterRequest();
                 }
                 end(result, rejection.text());
             }

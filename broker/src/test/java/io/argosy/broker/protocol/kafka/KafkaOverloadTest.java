@@ -4,6 +4,7 @@ import static io.argosy.broker.protocol.kafka.ProduceHandlerTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.state.records.RecordCodec;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.raft.ProposeResult;
@@ -89,6 +90,15 @@ class KafkaOverloadTest extends ProduceFixture {
         limits.requestBudget().release(2 << 20);
         run(Duration.ofSeconds(1));
         assertThat(leader.queues.appendedCount()).isEqualTo(100);
+    }
+
+    @Test
+    void topicThatCannotBePinnedYetDelaysItsBatches() {
+        pinError = Optional.of(BrokerError.retryLater("not pinned yet"));
+        Client client = new Client().send(one("t").setAcks((short) 0), one("t"));
+        pinError = Optional.empty();
+        run(Duration.ofMillis(100));
+        assertThat(client.responses()).containsExactly("offset 1");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.argosy.broker.protocol.kafka.ProduceHandlerTest.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.records.TestRecordBatch;
+import io.argosy.raft.ProposeResult;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -87,6 +88,28 @@ class LargeProduceRequestTest extends ProduceFixture {
         Client client = new Client();
         client.channel.writeInbound(frame.setInt(0, frame.getInt(0) - missingBytes));
         assertThat(client.responses()).isEmpty();
+        assertThat(client.channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void errorWithoutAcknowledgementClosesTheConnectionOnlyAfterTheWholeRequest() {
+        ProduceRequestData request = withOversizedBatch(6_000_000).setAcks((short) 0);
+        request.topicData().iterator().next().partitionData().get(0).setIndex(-1);
+        Client client = new Client().send(request, produce("t", SMALL));
+        assertThat(client.responses()).isEmpty();
+        assertThat(client.channel.isOpen()).isFalse();
+        assertThat(leader.queues.appendedCount()).isEqualTo(1);
+    }
+
+    @Test
+    void connectionThatClosesToKeepTheOrderRespondsFirst() {
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
+        Client client = new Client().send(produce("other", SMALL));
+        leader.raft.acceptAllProposals();
+        ProduceRequestData request = withOversizedBatch(6_000_000);
+        request.topicData().add(ProduceHandlerTest.topic("other", SMALL));
+        assertThat(client.send(request).responses())
+                .containsExactly("NOT_ENOUGH_REPLICAS", "offset 0, MESSAGE_TOO_LARGE, offset 0, NOT_ENOUGH_REPLICAS");
         assertThat(client.channel.isOpen()).isFalse();
     }
 

@@ -3,6 +3,8 @@ package io.argosy.broker.protocol.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -40,6 +42,7 @@ abstract class ProduceFixture {
     final ManualTimers timers = new ManualTimers();
     final ClientLimits limits = ClientLimits.of(1 << 20, 1 << 20, 1000);
     final Queue<Runnable> validatorTasks = new ArrayDeque<>();
+    Optional<BrokerError> pinError = Optional.empty();
     private final List<Client> clients = new ArrayList<>();
     private KafkaProtocol protocol;
 
@@ -52,15 +55,16 @@ abstract class ProduceFixture {
         var leadership = new LeadershipTracker(self);
         leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 1, Optional.of(self)));
         leadership.onApplied(leader.raft.entries());
+        var metadata = new EmbeddedKafkaPort.NoMetadata() {
+            @Override
+            public Optional<BrokerError> ensurePinned(Caller caller, String topic) {
+                return pinError;
+            }
+        };
         var handlers = new KafkaHandlerTable();
         handlers.add(
                 Produce.API,
-                new ProduceHandler(
-                        leader.recordBatchPublisher(),
-                        new EmbeddedKafkaPort.NoMetadata(),
-                        leadership,
-                        timers,
-                        validatorTasks::add));
+                new ProduceHandler(leader.recordBatchPublisher(), metadata, leadership, timers, validatorTasks::add));
         var metrics = new BrokerMetrics(new CompositeMeterRegistry(), timers::nanoTime);
         protocol = new KafkaProtocol(
                 handlers,
