@@ -27,8 +27,12 @@ final class AssignmentKeys {
         return Long.MIN_VALUE | (attemptKey & ~LOW_BITS) | (assignment & LOW_BITS);
     }
 
+    static boolean hasAssignment(long key) {
+        return key < 0 && (key & 1) == 0;
+    }
+
     static boolean isAttached(long key) {
-        return key < 0 && (key & (DETACHED | 1)) == 0;
+        return hasAssignment(key) && (key & DETACHED) == 0;
     }
 
     static boolean isAttachedTo(long key, CacheReport cache) {

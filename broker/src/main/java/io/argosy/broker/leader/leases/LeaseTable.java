@@ -147,6 +147,7 @@ public final class LeaseTable {
         queues.put(queueId, queue);
         for (LeaseRanges.Range range : progress.leaseRanges()) {
             track(new UnackedRange(queue, range.first(), range.end(), range.lease()));
+            lostDeliveries.onLeaseLoaded(range.lease());
             queue.fifoScheduler.ifPresent(groups -> range.offsets().forEach(groups::blockMessageGroupOf));
         }
         updateAckTrackingMemory(queue);

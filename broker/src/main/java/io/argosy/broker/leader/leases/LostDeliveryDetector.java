@@ -1,10 +1,13 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.api.ReceiveAndAckApi.CacheReport;
+import io.argosy.broker.state.group.Lease;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -77,10 +80,19 @@ public final class LostDeliveryDetector {
     private final ConsumerCrashTracker crashTracker;
     private final Map<String, ConsumerState> consumers = new LinkedHashMap<>();
 
+    /** The clients whose probe may hold messages, because a leader of an earlier release delivers to it too. */
+    private final Set<String> clientsWithUnknownCapacity = new HashSet<>();
+
     LostDeliveryDetector(LeaseTable leases, LeaseIndex index, ConsumerCrashTracker crashTracker) {
         this.leases = leases;
         this.index = index;
         this.crashTracker = crashTracker;
+    }
+
+    void onLeaseLoaded(Lease lease) {
+        if (lease.autoRenew() && !AssignmentKeys.hasAssignment(lease.receiveAttemptHash())) {
+            clientsWithUnknownCapacity.add(lease.clientId());
+        }
     }
 
     /**
@@ -145,14 +157,16 @@ public final class LostDeliveryDetector {
                 && probe.equalReports >= EQUAL_REPORTS_MIN
                 && probe.arrivalNanos - request.arrivalNanos >= 0
                 && probe.cache.freeSpace() == request.cache.freeSpace()
-                // A leader of an earlier release delivers messages to the probe too.
+                // No cache can have more free space than the capacity.
                 && consumer.requestsByAssignment.values().stream()
                         .allMatch(other -> other.cache.freeSpace() <= probe.cache.freeSpace());
     }
 
     /** A leader in between may have been of an earlier release, which does not notice replaced assignments. */
     private boolean mayBeLost(UnackedRange range) {
-        return range.maybeUndelivered && crashTracker.isOfThisOrPreviousTerm(range.lease);
+        return range.maybeUndelivered
+                && !clientsWithUnknownCapacity.contains(range.lease.clientId())
+                && crashTracker.isOfThisOrPreviousTerm(range.lease);
     }
 
     private void endLostLeases(String clientId, int assignment, long nowMillis) {
@@ -174,7 +188,11 @@ public final class LostDeliveryDetector {
             }
         }
         ConsumerState consumer = consumers.get(clientId);
-        return consumer != null && crashTracker.nanoTime() - consumer.unstableUntilNanos >= 0 ? attached : detached;
+        return consumer != null
+                        && !clientsWithUnknownCapacity.contains(clientId)
+                        && crashTracker.nanoTime() - consumer.unstableUntilNanos >= 0
+                ? attached
+                : detached;
     }
 
     private boolean hasLeases(long key) {

@@ -38,6 +38,7 @@ class LostDeliveriesTest extends ConsumerGroupFixture {
     private String broker = "g1/1";
     private int capacity = 113;
     private int advertised = 1024;
+    private int heldByProbe;
     private int attempts;
 
     @BeforeEach
@@ -101,6 +102,19 @@ class LostDeliveriesTest extends ConsumerGroupFixture {
         advertised = limit;
         deliver("a1");
         failReplica(true);
+
+        assertThat(consumeFor(12)).isEmpty();
+    }
+
+    @Test
+    void probeThatGotAMessageFromALeaderOfAnEarlierReleaseProvesNothing() {
+        version = "as an earlier leader treats it";
+        send("b1");
+        heldByProbe = poll(PROBE, capacity, "probe").ids().size();
+        version = "5.2.0";
+        failReplica(true);
+        deliver("a1");
+        failReplica(false);
 
         assertThat(consumeFor(12)).isEmpty();
     }
@@ -229,7 +243,7 @@ class LostDeliveriesTest extends ConsumerGroupFixture {
         List<String> ids = new ArrayList<>();
         for (int step = 0; step < seconds * 20; step++) {
             for (int assignment : assignments) {
-                int batchSize = Math.min(advertised, assignment == PROBE ? capacity : capacity - cache.size());
+                int batchSize = Math.min(advertised, capacity - (assignment == PROBE ? heldByProbe : cache.size()));
                 Sink poll = polls.computeIfAbsent(assignment, id -> poll(id, batchSize, "attempt-" + ++attempts));
                 if (poll.hasResponse()) {
                     polls.remove(assignment);
