@@ -60,7 +60,10 @@ class AbusiveClientsIT {
     private static final int MIB = 1 << 20;
     private static final int STALLED_STREAMS = 2_000;
     private static final int CONCURRENT_STALLED_STREAMS_MAX = 128;
-    private static final int GROUPS = 10_000;
+    /** Even the smaller number of filters exceeds the heap. */
+    private static final int GROUPS = LongRun.RELEASE ? 10_000 : 1_200;
+
+    private static final int REPEATS = LongRun.RELEASE ? 100 : 10;
     private static final int FILTER_CHARS = 250_000;
     private static final int UNREAD_FETCHES = 300;
 
@@ -266,14 +269,14 @@ class AbusiveClientsIT {
         ByteString batch = RemotingSocket.batchOf(200_000);
         RemotingSocket tenant = tenantSocket();
 
-        assertThat(repeat(2_000, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "sysFlag", "1"), inflating))
+        assertThat(repeat(20 * REPEATS, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "sysFlag", "1"), inflating))
                         .print("frames that inflate to 16 MiB")
                         .keySet())
                 .isSubsetOf(ILLEGAL_MESSAGE_CODE, UNAVAILABLE_CODE);
-        assertThat(repeat(100, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "batch", "true"), batch))
+        assertThat(repeat(REPEATS, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "batch", "true"), batch))
                         .print("batches of 200,000 messages"))
                 .containsOnlyKeys(ILLEGAL_MESSAGE_CODE);
-        assertThat(repeat(500, () -> tenant.call(SEND_CODE, sendRequestFields("shop", "sysFlag", "1"), inflating))
+        assertThat(repeat(5 * REPEATS, () -> tenant.call(SEND_CODE, sendRequestFields("shop", "sysFlag", "1"), inflating))
                         .print("frames that inflate, without permission"))
                 .containsOnlyKeys(NO_PERMISSION_CODE);
         RemotingSocket nameServer =
