@@ -488,6 +488,8 @@
           <failOnWarning>true</failOnWarning>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-options,-classfile,-serial</arg>
+            <!-- Otherwise the JVM generates code at the first use of each concatenation, which slows every start. -->
+            <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
       </plugin>

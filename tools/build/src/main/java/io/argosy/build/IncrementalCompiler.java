@@ -30,7 +30,7 @@ final class IncrementalCompiler {
 
     /** The options of pom.xml. */
     private static final String OPTIONS = "--release 17 -g -parameters -proc:none -encoding UTF-8 -Xpkginfo:always"
-            + " -Werror -Xlint:all,-processing,-options,-classfile,-serial,-path";
+            + " -XDstringConcat=inline -Werror -Xlint:all,-processing,-options,-classfile,-serial,-path";
 
     private static final Pattern SUPERTYPES = Pattern.compile("\\b(?:class|interface|enum|record) \\w+([^{;]*)\\{");
     private static final Pattern LOCAL_CLASS = Pattern.compile("\\$\\d");
