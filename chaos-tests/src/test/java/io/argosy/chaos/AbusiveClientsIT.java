@@ -269,14 +269,18 @@ class AbusiveClientsIT {
         ByteString batch = RemotingSocket.batchOf(200_000);
         RemotingSocket tenant = tenantSocket();
 
-        assertThat(repeat(20 * REPEATS, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "sysFlag", "1"), inflating))
+        assertThat(repeat(
+                                20 * REPEATS,
+                                () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "sysFlag", "1"), inflating))
                         .print("frames that inflate to 16 MiB")
                         .keySet())
                 .isSubsetOf(ILLEGAL_MESSAGE_CODE, UNAVAILABLE_CODE);
         assertThat(repeat(REPEATS, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "batch", "true"), batch))
                         .print("batches of 200,000 messages"))
                 .containsOnlyKeys(ILLEGAL_MESSAGE_CODE);
-        assertThat(repeat(5 * REPEATS, () -> tenant.call(SEND_CODE, sendRequestFields("shop", "sysFlag", "1"), inflating))
+        assertThat(repeat(
+                                5 * REPEATS,
+                                () -> tenant.call(SEND_CODE, sendRequestFields("shop", "sysFlag", "1"), inflating))
                         .print("frames that inflate, without permission"))
                 .containsOnlyKeys(NO_PERMISSION_CODE);
         RemotingSocket nameServer =

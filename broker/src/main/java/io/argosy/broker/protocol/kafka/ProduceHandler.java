@@ -49,6 +49,9 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     /** A step ends with the batch that reaches this size after decompression. */
     private static final int STEP_BYTES = 4 << 20;
 
+    /** Without this limit, a small request could hold its memory for many minutes at the decompression rate. */
+    private static final int DECOMPRESSED_BYTES_MAX = 256 << 20;
+
     /** A blocked topic can stay so for hours, and the connection's other topics wait with it. */
     private static final long BLOCKED_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
@@ -104,6 +107,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
 
         private boolean hasCompressedBatch;
         private long batchBytes;
+        private long decompressedBytes;
         private long recordCount;
         private int throttleMillis;
         private int publishedCount;
@@ -214,6 +218,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 stepBytes += partitions.get(publishedCount++).bytes.remaining();
             }
             writer.flush();
+            decompressedBytes += writer.decompressedBytes();
             decompressionLimiter.recordDecompressedBytes(
                     user, call.connection(), stepBytes, writer.decompressedBytes());
             Runnable next = publishedCount == partitions.size()
@@ -230,6 +235,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     && partition.header.hasCodec(RecordCodec.ZSTD)) {
                 partition.end(
                         KafkaError.UNSUPPORTED_COMPRESSION_TYPE, "Zstandard needs a client for Kafka 2.1 or later");
+            } else if (decompressedBytes >= DECOMPRESSED_BYTES_MAX) {
+                partition.end(
+                        KafkaError.MESSAGE_TOO_LARGE,
+                        "the request exceeds " + (DECOMPRESSED_BYTES_MAX >> 20) + " MiB after decompression");
             } else if (!partition.isIdempotent()) {
                 if (partition
                         .pinError

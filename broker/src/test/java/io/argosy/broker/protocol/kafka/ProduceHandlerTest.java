@@ -41,12 +41,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -355,6 +357,22 @@ class ProduceHandlerTest {
             }
         }
         assertThat(Duration.ofNanos(timers.nanoTime())).isGreaterThan(Duration.ofSeconds(1));
+    }
+
+    @Test
+    void requestStopsDecompressingAtItsLimit() {
+        TestRecordBatch corrupt = TestRecordBatch.of("x").codec(RecordCodec.GZIP, bytes -> new byte[20]);
+        ProduceRequestData request = produce("t", corrupt);
+        var topic = request.topicData().iterator().next();
+        topic.setPartitionData(Collections.nCopies(100, topic.partitionData().get(0)));
+
+        var response = CompletableFuture.supplyAsync(() -> send(request.setTimeoutMs(0)));
+        await().until(() -> {
+            timers.advance(Duration.ofMillis(500));
+            return response.isDone();
+        });
+
+        assertThat(response.join()).startsWith("INVALID_RECORD").endsWith("MESSAGE_TOO_LARGE");
     }
 
     private void identifyAs(String software) {
