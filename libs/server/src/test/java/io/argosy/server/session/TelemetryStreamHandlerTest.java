@@ -445,7 +445,7 @@ final class TelemetryStreamHandlerTest {
         assertThat(renamed.finalStatus.orTimeout(60, TimeUnit.SECONDS).join().isOk())
                 .isTrue();
 
-        TestStream next = new TestStream("c1").send(inShop);
+        TestStream next = new TestStream(channel, "c1", "", "GOLANG").send(inShop);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.finalStatus).isNotDone();
     }
@@ -620,16 +620,16 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void firstStreamAfterClientTerminationIsAnsweredAndClosed() {
+    void onlyTheFirstStreamOfATerminatedNonJavaClientIsClosed() {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.onTermination(ClientHeaders.of(headers));
 
-        TestStream late = new TestStream("c1").send(PRODUCER_SETTINGS);
+        TestStream late = new TestStream(channel, "c1", "", "GOLANG").send(PRODUCER_SETTINGS);
 
         assertThat(late.awaitResponse(0).hasSettings()).isTrue();
         assertThat(late.finalStatus.join().isOk()).isTrue();
-        TestStream next = new TestStream("c1").send(PRODUCER_SETTINGS);
+        TestStream next = new TestStream(channel, "c1", "", "GOLANG").send(PRODUCER_SETTINGS);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.finalStatus).isNotDone();
     }
