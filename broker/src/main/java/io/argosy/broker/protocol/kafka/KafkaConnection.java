@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +71,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
     final Map<Class<?>, Object> handlerStates = new ConcurrentHashMap<>();
     final KafkaThrottle produceThrottle;
     final KafkaThrottle fetchThrottle;
+    /** The bytes of the current request, in all its calls, that have counted against the decompression rate. */
+    final AtomicLong excessDecompressedBytes = new AtomicLong();
+
     private final Optional<String> portRejection;
     private final AtomicBoolean wakeScheduled = new AtomicBoolean();
     private final AtomicInteger requestCount = new AtomicInteger();
@@ -328,6 +332,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
                     ? MemoryShares.beforeLogin()
                     : MemoryShares.of(client, login.identity().user());
             int size = input.readInt();
+            excessDecompressedBytes.set(0);
             if (entry.api() == Produce.API && size > LargeProduceRequest.PART_BYTES_MAX) {
                 largeRequest = new LargeProduceRequest(entry, size, memory);
             } else {

@@ -49,8 +49,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     /** A step ends with the batch that reaches this size after decompression. */
     private static final int STEP_BYTES = 4 << 20;
 
-    /** Without this limit, a small request could hold its memory for many minutes at the decompression rate. */
-    private static final int DECOMPRESSED_BYTES_MAX = 256 << 20;
+    /** Without this limit, a small request could take many minutes at the decompression rate. */
+    private static final int EXCESS_DECOMPRESSED_BYTES_MAX = 256 << 20;
 
     /** A blocked topic can stay so for hours, and the connection's other topics wait with it. */
     private static final long BLOCKED_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
@@ -107,7 +107,6 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
 
         private boolean hasCompressedBatch;
         private long batchBytes;
-        private long decompressedBytes;
         private long recordCount;
         private int throttleMillis;
         private int publishedCount;
@@ -218,7 +217,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 stepBytes += partitions.get(publishedCount++).bytes.remaining();
             }
             writer.flush();
-            decompressedBytes += writer.decompressedBytes();
+            call.owner.excessDecompressedBytes.addAndGet(Math.max(
+                    0, writer.decompressedBytes() - DecompressionRateLimiter.bytesExemptFromRateLimit(stepBytes)));
             decompressionLimiter.recordDecompressedBytes(
                     user, call.connection(), stepBytes, writer.decompressedBytes());
             Runnable next = publishedCount == partitions.size()
@@ -235,10 +235,10 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     && partition.header.hasCodec(RecordCodec.ZSTD)) {
                 partition.end(
                         KafkaError.UNSUPPORTED_COMPRESSION_TYPE, "Zstandard needs a client for Kafka 2.1 or later");
-            } else if (decompressedBytes >= DECOMPRESSED_BYTES_MAX) {
+            } else if (call.owner.excessDecompressedBytes.get() >= EXCESS_DECOMPRESSED_BYTES_MAX) {
                 partition.end(
                         KafkaError.MESSAGE_TOO_LARGE,
-                        "the request exceeds " + (DECOMPRESSED_BYTES_MAX >> 20) + " MiB after decompression");
+                        "the request exceeds " + (EXCESS_DECOMPRESSED_BYTES_MAX >> 20) + " MiB after decompression");
             } else if (!partition.isIdempotent()) {
                 if (partition
                         .pinError
@@ -297,7 +297,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             call.startNext();
         }
 
-        /** Returns whether the client will retry the request or report its failure, whatever the broker does. */
+        /** Returns whether the client will retry the request or report its failure, even if it is stored. */
         private boolean isAbandoned() {
             return request.acks() != 0
                     && (call.isCancelled()

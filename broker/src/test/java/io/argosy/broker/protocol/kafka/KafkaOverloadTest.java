@@ -200,7 +200,7 @@ class KafkaOverloadTest extends ProduceFixture {
         leader.gate = LeaderFixture.rejectingWriteGate("t", "the reserve is full");
     }
 
-    /** Fills the log's room for uncommitted entries with one record. Raft rejects whatever is proposed beyond it. */
+    /** Reaches the limit of uncommitted bytes with one record, so that Raft rejects further proposals. */
     private void overloadLog() {
         leader.proposer.window().setBytesMax(1);
         leader.raft.pauseCommits();

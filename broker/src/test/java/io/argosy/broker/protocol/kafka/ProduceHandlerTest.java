@@ -35,6 +35,7 @@ import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.TestListeners;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
 import io.grpc.Server;
 import java.net.InetAddress;
@@ -70,6 +71,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The handlers for producers on a real connection, with the real leader and state layers over a Raft log that fails on demand. */
 class ProduceHandlerTest {
@@ -359,20 +362,22 @@ class ProduceHandlerTest {
         assertThat(Duration.ofNanos(timers.nanoTime())).isGreaterThan(Duration.ofSeconds(1));
     }
 
-    @Test
-    void requestStopsDecompressingAtItsLimit() {
-        TestRecordBatch corrupt = TestRecordBatch.of("x").codec(RecordCodec.GZIP, bytes -> new byte[20]);
+    @ParameterizedTest
+    @ValueSource(ints = {20, 60_000})
+    void requestStopsDecompressingAtItsLimit(int batchBytes) {
+        TestRecordBatch corrupt = TestRecordBatch.of("x").codec(RecordCodec.GZIP, bytes -> new byte[batchBytes]);
         ProduceRequestData request = produce("t", corrupt);
         var topic = request.topicData().iterator().next();
         topic.setPartitionData(Collections.nCopies(100, topic.partitionData().get(0)));
 
-        var response = CompletableFuture.supplyAsync(() -> send(request.setTimeoutMs(0)));
+        var response = CompletableFuture.supplyAsync(() -> send(request.setTimeoutMs(0)), Background.THREADS);
         await().until(() -> {
-            timers.advance(Duration.ofMillis(500));
+            timers.advance(Duration.ofMillis(50));
             return response.isDone();
         });
 
         assertThat(response.join()).startsWith("INVALID_RECORD").endsWith("MESSAGE_TOO_LARGE");
+        assertThat(send(0)).doesNotContain("MESSAGE_TOO_LARGE");
     }
 
     private void identifyAs(String software) {

@@ -82,7 +82,7 @@ public final class DecompressionRateLimiter {
         return debt > SECOND_NANOS ? 0 : Math.max(-SECOND_NANOS, debt);
     }
 
-    private static long bytesExemptFromRateLimit(long requestBytes) {
+    public static long bytesExemptFromRateLimit(long requestBytes) {
         return Math.max(EXEMPT_BYTES_MIN, EXEMPT_COMPRESSION_RATIO * requestBytes);
     }
 }
