@@ -83,7 +83,7 @@ final class ProduceStreamTest {
     }
 
     @Test
-    void batchWhoseCancellationIsInTheSameInputIsNotProposed() throws InterruptedException {
+    void batchWhoseCancellationIsInTheSameInputIsNotProposed() throws Exception {
         var stream = open("argosy-client/1");
         DefaultEventLoop networkThread = new DefaultEventLoop();
         try {
@@ -92,9 +92,9 @@ final class ProduceStreamTest {
                         stream.onMessage(REQUEST);
                         stream.onCancel();
                     })
-                    .sync();
+                    .get();
         } finally {
-            networkThread.shutdownGracefully(0, 60, TimeUnit.SECONDS).sync();
+            networkThread.shutdownGracefully(0, 60, TimeUnit.SECONDS).get();
         }
 
         assertThat(proposals).isEmpty();
