@@ -200,14 +200,8 @@ public final class LeaderWiring {
                                 dependencies.executors.workers(),
                                 dependencies.responseBudget,
                                 dependencies.memory,
-                                new ConsumeService.RetryFeatures(
-                                        () -> state.features().isOn(Feature.DELIVERY_ATTEMPTS),
-                                        () -> state.features().isOn(Feature.FAILURE_REASONS),
-                                        () -> state.features().isOn(Feature.CONSUMER_BACKOFF),
-                                        () -> state.features().isOn(Feature.ACK_TIMEOUT),
-                                        dependencies.topicDefaults.retention()),
-                                () -> state.features().isOn(Feature.RETAINED_FILTERS),
-                                () -> state.features().isOn(Feature.USER_SCOPED_CLIENTS),
+                                state.features()::isOn,
+                                dependencies.topicDefaults.retention(),
                                 clock),
                         ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),

@@ -44,6 +44,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -78,6 +79,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /**
  * Assembles the leader's APIs for consumers, and implements operator commands on consumer groups, such as offset
@@ -95,8 +97,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param workers a small thread pool for encoding messages and for tasks that may block on the state store
      * @param responseBudget the limit on memory held by responses, shared with all other client reads
      * @param memory the limit on memory for tracking in-flight messages and backlogs while this replica is the leader
-     * @param supportsFilterRetention whether the feature level allows consumers' filters to be replicated
-     * @param supportsUserNames whether the feature level allows log entries to contain a client's user name
+     * @param features whether the feature level includes a feature
+     * @param dlqRetention the retention period of dead-letter topics
      */
     public record Dependencies(
             RaftNode raft,
@@ -110,28 +112,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             Executor workers,
             ByteBudget responseBudget,
             LeaderMemoryBudget memory,
-            RetryFeatures retryFeatures,
-            BooleanSupplier supportsFilterRetention,
-            BooleanSupplier supportsUserNames,
+            Predicate<Feature> features,
+            Duration dlqRetention,
             InstantSource clock) {}
-
-    /**
-     * The feature switches and settings that control what happens when a consumer fails to process a message.
-     *
-     * @param limitsDeliveryAttempts whether the number of delivery attempts is limited, which requires that all replicas support
-     *     dead-letter queues
-     * @param recordsFailures whether log entries may include the reason for a negative acknowledgement
-     * @param supportsBackoff whether delivery to a consumer group may be slowed down when all its messages fail, which requires
-     *     that operators can disable this behavior
-     * @param supportsAckTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
-     * @param dlqRetention the retention period of dead-letter topics
-     */
-    public record RetryFeatures(
-            BooleanSupplier limitsDeliveryAttempts,
-            BooleanSupplier recordsFailures,
-            BooleanSupplier supportsBackoff,
-            BooleanSupplier supportsAckTimeouts,
-            Duration dlqRetention) {}
 
     private final Dependencies dependencies;
     private final int brokerGroup;
@@ -167,7 +150,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * the user plus the client ID. The user is omitted while the cluster's feature level does not support it.
      */
     String leaseHolder(Caller caller) {
-        return dependencies.supportsUserNames().getAsBoolean() ? caller.uniqueClientKey() : caller.clientId();
+        return isOn(Feature.USER_SCOPED_CLIENTS) ? caller.uniqueClientKey() : caller.clientId();
+    }
+
+    boolean isOn(Feature feature) {
+        return dependencies.features().test(feature);
     }
 
     ConsumeService(Dependencies dependencies, ConsumeConfig config, QueueMessageSource queueMessages, EventLoop loop) {
@@ -178,13 +165,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
         this.loop = loop;
         this.replicator = new ProgressReplicator(dependencies.proposer(), loop, dependencies.clock());
-        RetryFeatures retry = dependencies.retryFeatures();
         this.deliverySettings = new DeliverySettingsResolver(
                 dependencies.groupTable(),
-                retry.limitsDeliveryAttempts(),
-                dependencies.supportsFilterRetention(),
-                retry.supportsBackoff(),
-                retry.supportsAckTimeouts());
+                () -> isOn(Feature.DELIVERY_ATTEMPTS),
+                () -> isOn(Feature.RETAINED_FILTERS),
+                () -> isOn(Feature.CONSUMER_BACKOFF),
+                () -> isOn(Feature.ACK_TIMEOUT));
 
         this.leases = new LeaseContext(
                 dependencies.raft(),
@@ -203,7 +189,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 dependencies.proposer(),
                 dependencies.liveness());
         this.term = new LeaderSubscriptions(leases, this::onAttemptsExhausted);
-        this.deadLetters = new DeadLetterMover(leases, term, retry.dlqRetention());
+        this.deadLetters = new DeadLetterMover(leases, term, dependencies.dlqRetention());
 
         this.pulls = new PullService(this);
         this.leadershipCheck =

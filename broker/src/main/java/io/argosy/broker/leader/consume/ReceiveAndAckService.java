@@ -17,6 +17,7 @@ import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeaseTable.HandleStatus;
 import io.argosy.broker.leader.leases.ReceiptHandle;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.topic.TopicView;
@@ -290,10 +291,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             VisibilityChange change,
             CallContext context,
             ActiveSubscription subscription) {
-        String failure =
-                consumeService.dependencies().retryFeatures().recordsFailures().getAsBoolean()
-                        ? change.failureReason()
-                        : "";
+        String failure = consumeService.isOn(Feature.FAILURE_REASONS) ? change.failureReason() : "";
         long now = consumeService.nowMillis();
         long nonce = consumeService.term().nextUniqueLeaseNonce();
         long invisibleMillis = requestedMillis;

@@ -22,6 +22,7 @@ import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.queue.StoredMessages;
@@ -125,7 +126,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         this.receiveAttemptKey = request.attemptId().isEmpty()
                 ? 0
                 : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
-        this.cache = request.cache();
+        // The probe gets no messages at any feature level.
+        this.cache = request.cache()
+                .filter(report ->
+                        report.assignment() == CacheReport.PROBE || consumeService.isOn(Feature.LEASE_ASSIGNMENTS));
         long arrivalNanos = consumeService.loop().nanoTime() - context.alreadyWaitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
                 request.waitMax(), context, consumeService.loop().nanoTime());

@@ -64,10 +64,6 @@ public final class ConsumerCrashTracker {
         return lease.receiptHandleNonce() >>> Integer.SIZE == term;
     }
 
-    boolean isOfThisOrPreviousTerm(Lease lease) {
-        return (lease.receiptHandleNonce() >>> Integer.SIZE) >= term - 1;
-    }
-
     private ConsumerState consumer(String clientId) {
         return consumers.computeIfAbsent(clientId, first -> new ConsumerState());
     }

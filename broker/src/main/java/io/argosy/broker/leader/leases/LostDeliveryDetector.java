@@ -109,7 +109,8 @@ public final class LostDeliveryDetector {
                 : index.rangesOfAssignment(clientId, cache.assignment()).stream()
                         .anyMatch(range -> !AssignmentKeys.isAttachedTo(range.lease.receiveAttemptHash(), cache));
         if (replaced) {
-            // The former assignments can return with empty caches, as while replicas of two releases answer in turn.
+            // The former assignments can return with empty caches, as while servers with different routes respond in
+            // turn.
             consumer.unstableUntilNanos = nowNanos + IDLE_NANOS_MAX;
             for (int assignment = 0; assignment < CacheReport.PROBE; assignment++) {
                 detachLeases(clientId, assignment);
@@ -162,11 +163,8 @@ public final class LostDeliveryDetector {
                         .allMatch(other -> other.cache.freeSpace() <= probe.cache.freeSpace());
     }
 
-    /** A leader in between may have been of an earlier release, which does not notice replaced assignments. */
     private boolean mayBeLost(UnackedRange range) {
-        return range.maybeUndelivered
-                && !clientsWithUnknownCapacity.contains(range.lease.clientId())
-                && crashTracker.isOfThisOrPreviousTerm(range.lease);
+        return range.maybeUndelivered && !clientsWithUnknownCapacity.contains(range.lease.clientId());
     }
 
     private void endLostLeases(String clientId, int assignment, long nowMillis) {

@@ -190,7 +190,10 @@ public enum Feature {
     /** A stored Kafka batch is marked if none of its records has a key, so that the search index can skip its records. */
     KEYLESS_BATCH_MARKS(20, "marks on Kafka batches without keys"),
     /** A full table of idempotent producers deletes the rows of the user that has the most. */
-    PRODUCER_TABLE_SHARES(20, "per-user shares of the idempotent producer table");
+    PRODUCER_TABLE_SHARES(20, "per-user shares of the idempotent producer table"),
+
+    /** A lease stores its push consumer's assignment. Older replicas announce other assignments. */
+    LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

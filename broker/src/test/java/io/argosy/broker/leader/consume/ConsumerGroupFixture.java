@@ -26,6 +26,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -64,6 +65,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     boolean failureReasonsEnabled = true;
     boolean backoffEnabled = true;
+    int featureLevel = Feature.LEVEL_SUPPORTED;
 
     final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
 
@@ -91,14 +93,14 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         loop,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
-                        new ConsumeService.RetryFeatures(
-                                () -> deliveryAttemptsLimited,
-                                () -> failureReasonsEnabled,
-                                () -> backoffEnabled,
-                                () -> true,
-                                java.time.Duration.ofDays(3)),
-                        () -> filterPersistenceEnabled,
-                        () -> true,
+                        feature -> switch (feature) {
+                            case DELIVERY_ATTEMPTS -> deliveryAttemptsLimited;
+                            case FAILURE_REASONS -> failureReasonsEnabled;
+                            case CONSUMER_BACKOFF -> backoffEnabled;
+                            case RETAINED_FILTERS -> filterPersistenceEnabled;
+                            default -> feature.level() <= featureLevel;
+                        },
+                        java.time.Duration.ofDays(3),
                         loop),
                 ConsumeConfig.DEFAULT,
                 QueueMessageSource.of(

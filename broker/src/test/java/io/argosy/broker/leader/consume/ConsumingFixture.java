@@ -173,14 +173,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         loop,
                         responseBudget,
                         memory,
-                        new ConsumeService.RetryFeatures(
-                                () -> deliveryAttemptsLimited,
-                                () -> true,
-                                () -> deliveryAttemptsLimited,
-                                () -> ackTimeoutsEnabled,
-                                java.time.Duration.ofDays(3)),
-                        () -> false,
-                        () -> true,
+                        feature -> switch (feature) {
+                            case DELIVERY_ATTEMPTS, CONSUMER_BACKOFF -> deliveryAttemptsLimited;
+                            case ACK_TIMEOUT -> ackTimeoutsEnabled;
+                            case RETAINED_FILTERS -> false;
+                            default -> true;
+                        },
+                        java.time.Duration.ofDays(3),
                         loop),
                 config,
                 this,

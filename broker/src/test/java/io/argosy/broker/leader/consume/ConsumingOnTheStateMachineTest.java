@@ -189,10 +189,8 @@ class ConsumingOnTheStateMachineTest {
                             workers,
                             new ByteBudget(64 << 20, Integer.MAX_VALUE),
                             new LeaderMemoryBudget(64 << 20),
-                            new ConsumeService.RetryFeatures(
-                                    () -> true, () -> true, () -> true, () -> true, Duration.ofDays(3)),
-                            () -> true,
-                            () -> true,
+                            feature -> true,
+                            Duration.ofDays(3),
                             InstantSource.system()),
                     ConsumeConfig.DEFAULT,
                     state.queues(),

@@ -119,6 +119,28 @@ class LostDeliveriesTest extends ConsumerGroupFixture {
         assertThat(consumeFor(12)).isEmpty();
     }
 
+    /** Replicas of two releases announce different assignments, and the older ones do not record the change. */
+    @Test
+    void cacheThatWasReplacedUnnoticedDuringAnUpgradeProvesNothing() {
+        featureLevel = 20;
+        deliver("a1");
+        failReplica(true);
+        replaceAssignments(broker);
+        assertThat(consumeFor(6)).isEmpty();
+
+        featureLevel = 21;
+        assertThat(consumeFor(6)).isEmpty();
+    }
+
+    @Test
+    void lostMessageIsRedeliveredAfterAnElectionOfSeveralTerms() {
+        loseDeliveryOf("a1");
+        failReplica(true);
+        failReplica(true);
+
+        assertThat(consumeFor(2)).containsExactly("a1");
+    }
+
     @Test
     void outdatedCapacityProvesNothing() {
         deliver("a1");

@@ -92,10 +92,8 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
                         loop,
                         new ByteBudget(1 << 20, Integer.MAX_VALUE),
                         memory,
-                        new ConsumeService.RetryFeatures(
-                                () -> true, () -> true, () -> true, () -> true, Duration.ofDays(3)),
-                        () -> true,
-                        () -> true,
+                        feature -> true,
+                        Duration.ofDays(3),
                         loop),
                 ConsumeConfig.DEFAULT,
                 replica.queues,

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 
 /**
  * The push consumer of RocketMQ's Java client 5.2.0, which requests the free space of each assignment's cache. In some
- * consumers, the capacity changes, and two sets of assignments alternate as during an upgrade.
+ * consumers, the capacity changes, and two sets of assignments alternate as during a membership change.
  */
 final class CachingPushConsumer extends PushConsumer {
 
