@@ -168,6 +168,10 @@ public final class Broker implements AutoCloseable {
                 "argosy.publish.bytes",
                 "Bytes of the log entries that hold the stored messages",
                 () -> published.bytes() + compact.bytes());
+        metrics.registerCounter(
+                "argosy.publish.duplicates",
+                "Messages that were acknowledged but not stored, because their chosen ID was a duplicate",
+                state.publishApplier()::chosenIdDuplicates);
         replica.serverMetrics.beforeScrape(metrics.registerConsumerGroups(new ConsumerGroupMetrics.Sources(
                 state.consumerGroups(),
                 id -> topics.topic(id).map(TopicView::name).orElse("deleted"),

@@ -58,7 +58,24 @@ final class PrioritiesAndChosenIdsTest {
                     producer.send(message("jobs").priority(103).id("订单-1").build());
 
             assertThat(producer.send(message("jobs").priority(0).id("订单-1").build()))
-                    .isEqualTo(original);
+                    .isEqualTo(original)
+                    .matches(SendReceipt::isDuplicate);
+            assertThat(original.isDuplicate()).isFalse();
+            Message reminder = message("reminders")
+                    .id("r")
+                    .deliverAfter(Duration.ofHours(1))
+                    .build();
+            producer.send(reminder);
+            SendReceipt later = producer.send(message("reminders")
+                    .id("r")
+                    .deliverAfter(Duration.ofHours(2))
+                    .build());
+            assertThat(producer.recall("reminders", later.recallHandle().orElseThrow()))
+                    .as("a duplicate's handle recalls the original")
+                    .isTrue();
+            assertThat(producer.send(reminder).isDuplicate())
+                    .as("after a recall")
+                    .isTrue();
             assertThatThrownBy(() -> producer.send(message("jobs").build())).hasMessageContaining("with a priority");
             List<ReceivedMessage> received = pull(client, original.queue(), 4);
             assertThat(received)

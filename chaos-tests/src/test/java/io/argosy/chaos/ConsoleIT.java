@@ -255,6 +255,17 @@ class ConsoleIT {
 
     @Test
     @LongRun
+    void messagePagesShowPriorityExpiryAndChosenIds() throws Exception {
+        assertThat(openPageWithStubbedResponse("messages?topic=t", """
+                topic: 't', whole: true, messages: [{ messageId: '1', topic: 't', keys: [], priority: 0,
+                  storedAt: '2020-01-31T12:00:00Z', expiresAt: '2020-01-31T12:00:01Z' }]
+                """)).contains("priority 0 · expired");
+        assertThat(openPageWithStubbedResponse("messages?key=page-1", "topic: '', messages: [], foundAsId: true"))
+                .contains("A message has the ID page-1");
+    }
+
+    @Test
+    @LongRun
     void messageSearchDoesNotShowAnUnknownDeliveryStateAsUnread() throws Exception {
         String found = openPageWithStubbedResponse("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },

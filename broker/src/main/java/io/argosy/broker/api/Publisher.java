@@ -58,6 +58,7 @@ public interface Publisher {
      * @param transactionId present for a transactional message; see {@link EndTransactionApi}
      * @param recallHandle the token for cancelling a delayed message, and empty for other messages; see
      *     {@link DelayedRecallApi}
+     * @param duplicate whether the message was dropped because its chosen ID was known
      */
     record MessageResult(
             ByteBuffer messageId,
@@ -66,5 +67,6 @@ public interface Publisher {
             long offset,
             int topicNumber,
             Optional<String> transactionId,
-            Optional<String> recallHandle) {}
+            Optional<String> recallHandle,
+            boolean duplicate) {}
 }

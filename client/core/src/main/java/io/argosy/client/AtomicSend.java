@@ -302,7 +302,7 @@ public final class AtomicSend {
         for (int i = 0; i < places.size(); i++) {
             StoredPlace place = places.get(i);
             var queueRef = new QueueRef(messages.get(i).topic(), brokerGroup, place.getQueueId());
-            receipts.add(new SendReceipt(ids.get(i), queueRef, place.getOffset(), "", ""));
+            receipts.add(new SendReceipt(ids.get(i), queueRef, place.getOffset(), "", "", false));
         }
         return receipts;
     }

@@ -2,8 +2,11 @@ package io.argosy.client;
 
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
+import io.argosy.wire.protocol.TagWildcards;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Selects the messages of a topic that a consumer receives. The broker evaluates the filter. Immutable. */
 public final class Filter {
@@ -11,6 +14,7 @@ public final class Filter {
     /** The filter that matches every message. */
     public static final Filter ALL = new Filter(FilterType.TAG, "*");
 
+    private static final Logger log = LoggerFactory.getLogger(Filter.class);
     private static final Pattern WILDCARD_INSIDE_WORD = Pattern.compile("[^.][*#]|[*#][^.]");
 
     private final FilterType type;
@@ -21,12 +25,21 @@ public final class Filter {
         this.expression = expression;
     }
 
-    /** Returns a filter that matches messages with any of the given tags. */
+    /**
+     * Returns a filter that matches messages with any of the given tags. Tags are compared literally, so one that looks
+     * like a {@link #tagPattern pattern} logs a warning.
+     */
     public static Filter tags(String first, String... others) {
         StringBuilder text = new StringBuilder(first);
         for (String other : others) {
             text.append(" || ").append(other);
         }
+        TagWildcards.firstIn(text.toString())
+                .ifPresent(tag -> log.warn(
+                        "a tag filter has no wildcards: '{}' matches only that exact tag, and the consumer group skips messages"
+                                + " with other tags. For a pattern, use Filter.tagPattern or the SQL filter TAGS MATCHES '{}'",
+                        tag,
+                        tag));
         return new Filter(FilterType.TAG, text.toString());
     }
 

@@ -36,7 +36,7 @@ final class PrefetchLimiter {
      */
     record Limits(int messagesMax, long bytesMax, int concurrency, int concurrentReceivesPerTopic) {}
 
-    private record Waiter(int requestedMessages, int bytes, IntConsumer onGranted) {}
+    private record Waiter(int requestedMessages, int bytes, int batchMessages, IntConsumer onGranted) {}
 
     private final Limits limits;
     private final LongSupplier nanoClock;
@@ -64,12 +64,14 @@ final class PrefetchLimiter {
      * it.
      *
      * @param bytes the size limit of the response
+     * @param batchMessages the number of cached messages up to which the request ignores the space reserved for others, so
+     *     that long polls on idle topics do not keep a batch from filling
      * @param receive called once, without the lock held, with the number of messages reserved; {@link #onReceived} must
      *     be called afterwards
      */
-    void reserve(int requested, int bytes, IntConsumer receive) {
+    void reserve(int requested, int bytes, int batchMessages, IntConsumer receive) {
         synchronized (this) {
-            waiters.add(new Waiter(requested, bytes, receive));
+            waiters.add(new Waiter(requested, bytes, batchMessages, receive));
         }
         grantToWaiters();
     }
@@ -153,7 +155,8 @@ final class PrefetchLimiter {
             return 0;
         }
         int share = (belowTarget + limits.concurrentReceivesPerTopic - 1) / limits.concurrentReceivesPerTopic;
-        int available = Math.min(share, limits.messagesMax - cachedMessages - reservedMessages);
+        int unreserved = Math.max(limits.messagesMax - reservedMessages, waiters.element().batchMessages);
+        int available = Math.min(share, unreserved - cachedMessages);
         // While many messages wait for the listener, a request for only a few more would waste a round trip. The
         // waiting requests share this minimum, because each of them is granted the available number.
         int minimum = (cachedMessages - limits.concurrency) / Math.max(8, 4 * waiters.size());

@@ -444,8 +444,13 @@ public final class Producer implements AutoCloseable {
 
         @Override
         public SendReceipt receipt(
-                MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId) {
-            return new SendReceipt(id, queue, queueOffset, recallHandle, transactionId);
+                MessageId id,
+                QueueRef queue,
+                long queueOffset,
+                String recallHandle,
+                String transactionId,
+                boolean duplicate) {
+            return new SendReceipt(id, queue, queueOffset, recallHandle, transactionId, duplicate);
         }
 
         @Override

@@ -37,6 +37,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +93,11 @@ public final class PushConsumer implements AutoCloseable {
     private final ExecutorService threads;
     private final ListenerExecutor calls;
     private final BatchCollector batches;
+
+    /** Messages that have failed before have their own batches, so that a poison message fails no batch of new ones. */
+    private final BatchCollector retryBatches;
+
+    private final int batchMessagesMax;
     private final PrefetchLimiter prefetch;
     private final AtomicLong nextStackTraceNanos;
 
@@ -135,8 +141,11 @@ public final class PushConsumer implements AutoCloseable {
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
                 "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
         this.calls = new ListenerExecutor(link, threads, builder.threads.isPresent() ? 1 : Integer.MAX_VALUE);
-        this.batches = new BatchCollector(
-                link, builder.batchMessagesMax, builder.batchWaitMax, batch -> calls.execute(() -> consume(batch)));
+        Consumer<List<ReceivedMessage>> retry = new FailedBatchRetrier(link, calls, this::consume)::retry;
+        Consumer<List<ReceivedMessage>> sink = batch -> calls.execute(() -> consume(batch, retry));
+        this.batchMessagesMax = builder.batchMessagesMax;
+        this.batches = new BatchCollector(link, batchMessagesMax, builder.batchWaitMax, sink);
+        this.retryBatches = new BatchCollector(link, batchMessagesMax, builder.batchWaitMax, sink);
         this.sessions = new BrokerSessions(link, signer, new SessionOwner(signer.namespace(), builder.group));
         client.registerResource(this);
         link.addRouteListener(routeListener);
@@ -212,7 +221,9 @@ public final class PushConsumer implements AutoCloseable {
             if (!closed) {
                 // Long polls on idle topics must leave half of the cache free.
                 reservedBytes = (int) Math.max(1, Math.min(RESPONSE_BYTES_MAX, cacheBytesMax / 2 / loopCount()));
-                prefetch.reserve(nextReceiveBatchSize(), reservedBytes, this::receive);
+                boolean othersMayIdle = batchMessagesMax > 1 && loopCount() > receivesPerBrokerGroup;
+                prefetch.reserve(
+                        nextReceiveBatchSize(), reservedBytes, othersMayIdle ? batchMessagesMax : 0, this::receive);
                 if (prefetch.isWaitingForMemory()) {
                     batches.flush();
                 }
@@ -261,10 +272,7 @@ public final class PushConsumer implements AutoCloseable {
             long nowNanos = link.nanoTime();
             result.ranges().forEach(range -> leases.startRenewing(range, nowNanos));
             prefetch.onReceived(reservedCacheSlots, reservedBytes, messages.size(), bytes);
-            batches.add(messages);
-            if (result.probe()) {
-                batches.flush();
-            }
+            collect(messages, result.batchWaitMillis());
             // If the broker returned no messages almost immediately, pause before the next request to avoid a busy
             // loop.
             boolean early = messages.isEmpty()
@@ -330,10 +338,22 @@ public final class PushConsumer implements AutoCloseable {
         return Math.max(1, Math.min(large, cacheMessagesMax / loopsNow));
     }
 
-    private void consume(List<ReceivedMessage> batch) {
-        if (!areHeld(batch)) {
-            consumeHeld(batch);
+    private void collect(List<ReceivedMessage> messages, long waitMillis) {
+        if (batchMessagesMax == 1) {
+            batches.add(messages, waitMillis);
             return;
+        }
+        var byIsRetry = messages.stream().collect(Collectors.partitioningBy(message -> message.deliveryAttempt() > 1));
+        retryBatches.add(
+                byIsRetry.getOrDefault(true, List.of()), Math.min(waitMillis, RangeDelivery.URGENT_BATCH_WAIT_MILLIS));
+        batches.add(byIsRetry.getOrDefault(false, List.of()), waitMillis);
+    }
+
+    /** See {@link FailedBatchRetrier.ListenerCall}. */
+    private boolean consume(List<ReceivedMessage> batch, Consumer<List<ReceivedMessage>> retry) {
+        if (!areHeld(batch)) {
+            List<ReceivedMessage> held = retainHeld(batch);
+            return held.isEmpty() || consume(held, retry);
         }
         Optional<String> failure;
         try {
@@ -344,13 +364,14 @@ public final class PushConsumer implements AutoCloseable {
             batch.forEach(this::discardUnconsumedMessage);
             throw e;
         }
-        for (ReceivedMessage message : batch) {
-            if (failure.isPresent() && batch.size() > 1) {
-                calls.execute(() -> consume(List.of(message)));
-            } else {
+        if (failure.isPresent() && batch.size() > 1) {
+            retry.accept(batch);
+        } else {
+            for (ReceivedMessage message : batch) {
                 finish(message, failure);
             }
         }
+        return failure.isEmpty();
     }
 
     private boolean areHeld(List<ReceivedMessage> batch) {
@@ -362,8 +383,8 @@ public final class PushConsumer implements AutoCloseable {
         return !closed;
     }
 
-    /** Discards the messages that the broker may give to another consumer, and processes the rest. */
-    private void consumeHeld(List<ReceivedMessage> batch) {
+    /** Discards the messages that the broker may give to another consumer, and returns the rest. */
+    private List<ReceivedMessage> retainHeld(List<ReceivedMessage> batch) {
         List<ReceivedMessage> held = new ArrayList<>();
         for (ReceivedMessage message : batch) {
             if (areHeld(List.of(message))) {
@@ -372,9 +393,7 @@ public final class PushConsumer implements AutoCloseable {
                 discardUnconsumedMessage(message);
             }
         }
-        if (!held.isEmpty()) {
-            consume(List.copyOf(held));
-        }
+        return List.copyOf(held);
     }
 
     private void finish(ReceivedMessage message, Optional<String> failure) {
@@ -416,7 +435,7 @@ public final class PushConsumer implements AutoCloseable {
      */
     private void logFailure(List<ReceivedMessage> batch, Throwable thrown) {
         String subject = batch.size() > 1
-                ? "for a batch of " + batch.size() + " messages, which are now retried one by one"
+                ? "for a batch of " + batch.size() + " messages, which are now retried"
                 : "message=" + batch.get(0) + " attempt=" + batch.get(0).deliveryAttempt();
         long nowNanos = link.nanoTime();
         long dueNanos = nextStackTraceNanos.get();
@@ -455,6 +474,7 @@ public final class PushConsumer implements AutoCloseable {
             link.removeRouteListener(routeListener);
             receiveLoops.values().forEach(ReceiveLoop::cancel);
             batches.flush();
+            retryBatches.flush();
             stopListeners();
             ackSender.flush();
             if (!CallbackDeadlockGuard.isInCallback()) {
@@ -587,7 +607,8 @@ public final class PushConsumer implements AutoCloseable {
          * {@link #concurrency} batches are processed at a time. A batch has at most one message of each message group.
          *
          * @param maxMessages the maximum batch size, from 1 to 65,536, which must not exceed the {@link #cache}
-         * @param maxWait how long a message waits for its batch to fill, up to one hour
+         * @param maxWait how long a message waits for its batch to fill, up to one hour. The wait is shorter for retries, for
+         *     the highest priority level, for messages that expire soon, and for messages that block a backlog
          */
         public Builder batchListener(int maxMessages, Duration maxWait, BatchMessageListener receiver) {
             batchMessagesMax = ArgumentChecks.requireInRange(maxMessages, 1, 1 << 16, "maxMessages");
@@ -608,7 +629,8 @@ public final class PushConsumer implements AutoCloseable {
         /**
          * Sets the maximum number of prefetched messages and their maximum total size, including the messages in
          * the listener. The defaults are 16,384 messages and 64 MiB. Each response may exceed the size limit by one
-         * message, or by up to 8 MiB with an older broker.
+         * message, or by up to 8 MiB with an older broker. A batch listener that reads several topics or broker groups
+         * can exceed the number of messages while it fills a batch that takes more than half of the cache.
          *
          * <p>Only a fast listener reaches these limits. The consumer requests more messages only while it holds fewer
          * than its {@link #concurrency} plus the number of messages that the listener finished in the last second.

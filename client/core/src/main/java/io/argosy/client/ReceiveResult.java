@@ -15,14 +15,21 @@ import java.util.List;
 /**
  * The messages of one receive request, and their leases.
  *
- * @param probe whether the broker is testing the consumer with one of the messages
+ * @param batchWaitMillis the longest time that the broker wants the messages to wait for a listener's batch to fill
  */
-record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, boolean probe) {
+record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, long batchWaitMillis) {
 
     static ReceiveResult decode(TopicLocation location, List<RangeReceiveResponse> responses)
             throws CorruptRangeException {
+        // A probe has no wait field, which reads as 0.
         var result = new ReceiveResult(
-                new ArrayList<>(), new ArrayList<>(), responses.stream().anyMatch(RangeReceiveResponse::getProbe));
+                new ArrayList<>(),
+                new ArrayList<>(),
+                responses.stream()
+                        .filter(response -> response.getProbe() || response.hasBatchWaitMillis())
+                        .mapToLong(RangeReceiveResponse::getBatchWaitMillis)
+                        .min()
+                        .orElse(Long.MAX_VALUE));
         QueueRef queue = null;
         for (RangeReceiveResponse response : responses) {
             if (response.hasMessage()) {
@@ -45,6 +52,12 @@ record ReceiveResult(List<ReceivedMessage> messages, List<LeasedRange> ranges, b
                     throw new CorruptRangeException("the first run has no receipt handle");
                 }
                 result.add(run, queue);
+            }
+            if (response.getExpiresMillisCount() > result.messages.size()) {
+                throw new CorruptRangeException("there are more deadlines than messages");
+            }
+            for (int i = 0; i < response.getExpiresMillisCount(); i++) {
+                result.messages.get(i).expiresMillis(response.getExpiresMillis(i));
             }
         }
         return result;

@@ -18,6 +18,7 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
     private final QueueRef queue;
     private final long queueOffset;
     private @Nullable LeasedRange lease;
+    private long expiresMillis;
 
     /** Null if the handle follows from the lease, or if the message was pulled. */
     private volatile @Nullable String receiptHandle;
@@ -95,6 +96,19 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
 
     /** Returns the time at which the cluster stored the message. */
     public abstract Instant storedAt();
+
+    /**
+     * Returns the end of the message's time to live, by the cluster's clock. A prefetched message can reach the listener
+     * after that time. Empty if the message does not expire, if a {@link PullConsumer} read it, or with an older broker.
+     */
+    public final Optional<Instant> expiresAt() {
+        return expiresMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expiresMillis));
+    }
+
+    /** Must be called before the message is passed to another thread. */
+    final void expiresMillis(long millis) {
+        expiresMillis = millis;
+    }
 
     /** Returns the host name of the producer. */
     public abstract String bornHost();

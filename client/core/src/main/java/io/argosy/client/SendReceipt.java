@@ -21,6 +21,7 @@ public final class SendReceipt {
     private final String recallHandle;
 
     private final String transactionId;
+    private final boolean duplicate;
 
     /**
      * The broker's identifier for a delayed or transactional message that was sent as part of a batch; null for other
@@ -29,12 +30,18 @@ public final class SendReceipt {
      */
     private final @Nullable PendingMessageTicket ticket;
 
-    SendReceipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId) {
-        this(id, queue, queueOffset, recallHandle, transactionId, null);
+    SendReceipt(
+            MessageId id,
+            QueueRef queue,
+            long queueOffset,
+            String recallHandle,
+            String transactionId,
+            boolean duplicate) {
+        this(id, queue, queueOffset, recallHandle, transactionId, duplicate, null);
     }
 
     SendReceipt(MessageId id, QueueRef queue, PendingMessageTicket ticket) {
-        this(id, queue, -1, "", "", ticket);
+        this(id, queue, -1, "", "", false, ticket);
     }
 
     private SendReceipt(
@@ -43,6 +50,7 @@ public final class SendReceipt {
             long queueOffset,
             String recallHandle,
             String transactionId,
+            boolean duplicate,
             @Nullable PendingMessageTicket ticket) {
         this.ticket = ticket;
         this.id = id;
@@ -50,6 +58,7 @@ public final class SendReceipt {
         this.queueOffset = queueOffset;
         this.recallHandle = recallHandle;
         this.transactionId = transactionId;
+        this.duplicate = duplicate;
     }
 
     /** Returns the message ID, which consumers see too. An ID that the producer assigned is formatted on demand. */
@@ -73,6 +82,17 @@ public final class SendReceipt {
      */
     public long queueOffset() {
         return queueOffset;
+    }
+
+    /**
+     * Returns whether the broker dropped the message, because it had already stored one with the same
+     * {@link Message.Builder#id chosen ID}. The receipt then describes the original, and equals its receipt. The original
+     * can be an earlier attempt of this very send, whose response was lost.
+     *
+     * <p>Always false for a message without a chosen ID, and with an older broker.
+     */
+    public boolean isDuplicate() {
+        return duplicate;
     }
 
     /** Returns the handle for {@link Producer#recall}, or empty if the message is not delayed. */
@@ -111,6 +131,7 @@ public final class SendReceipt {
 
     @Override
     public String toString() {
-        return "SendReceipt[messageId=" + messageId() + ", queue=" + queue + ", queueOffset=" + queueOffset + "]";
+        return "SendReceipt[messageId=" + messageId() + ", queue=" + queue + ", queueOffset=" + queueOffset
+                + (duplicate ? ", duplicate]" : "]");
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ final class BatchListenerTest extends SimulationFixture {
     private final ArgosyClient client = connect("g1-1;g1-2;g1-3", 1);
     private final Producer producer = client.producer().build();
     private final List<Integer> sizes = new ArrayList<>();
+    private boolean failing;
 
     private void publish(int messages) {
         for (int i = 1; i < messages; i++) {
@@ -36,7 +38,7 @@ final class BatchListenerTest extends SimulationFixture {
                 .threads(SimulatedExecutor.serial(time, Duration.ofSeconds(3).toNanos()))
                 .batchListener(batchMax, wait, batch -> {
                     sizes.add(batch.size());
-                    return ConsumeResult.SUCCESS;
+                    return failing ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
                 });
     }
 
@@ -79,5 +81,57 @@ final class BatchListenerTest extends SimulationFixture {
         assertThatIllegalStateException()
                 .isThrownBy(consumer(11, WAIT).cache(10, 1)::build)
                 .withMessageContaining("enlarge the cache");
+    }
+
+    @Test
+    void longPollsOnIdleTopicsDoNotKeepABatchFromFilling() {
+        publish(900);
+        consumer(300, WAIT)
+                .subscribe("idle")
+                .subscribe("quiet")
+                .cache(300, 64 << 20)
+                .build();
+        time.advance(Duration.ofSeconds(15));
+        assertThat(sizes).containsExactly(300, 300, 300);
+    }
+
+    @Test
+    void shortOutageCausesFewCallsAndLeavesTheRestOfTheBatchTogether() {
+        failBatchOf100For(Duration.ofSeconds(4));
+        assertThat(sizes).hasSize(10);
+
+        failing = false;
+        sizes.clear();
+        time.advance(Duration.ofSeconds(2));
+        assertThat(sizes).containsExactly(1, 90);
+    }
+
+    @Test
+    void everyMessageFailsAloneIfTheOutageLasts() {
+        PushConsumer consumer = failBatchOf100For(Duration.ofSeconds(12));
+        assertThat(sizes).hasSize(101).containsOnlyOnce(100).containsOnly(100, 1);
+        assertThat(consumer.cachedMessages()).isZero();
+    }
+
+    @Test
+    void retriesAreBatchedPromptlyAndApartFromNewMessages() {
+        consumer(100, WAIT).build();
+        publish(5);
+        time.advance(Duration.ofSeconds(1));
+        group.deliveredProperties =
+                SystemProperties.newBuilder().setDeliveryAttempt(2).build();
+        publish(20);
+        time.advance(Duration.ofSeconds(10));
+        assertThat(sizes).containsExactly(20);
+    }
+
+    private PushConsumer failBatchOf100For(Duration outage) {
+        publish(100);
+        failing = true;
+        PushConsumer consumer = consumer(100, WAIT)
+                .threads(SimulatedExecutor.serial(time, 1000))
+                .build();
+        time.advance(outage);
+        return consumer;
     }
 }

@@ -18,7 +18,7 @@ final class PrefetchLimiterTest {
     }
 
     private void reserve(PrefetchLimiter limiter, String receive, int wanted) {
-        limiter.reserve(wanted, 1, messages -> grants.add(receive + messages));
+        limiter.reserve(wanted, 1, 0, messages -> grants.add(receive + messages));
     }
 
     @Test
@@ -56,7 +56,7 @@ final class PrefetchLimiterTest {
         List<Integer> granted = new ArrayList<>();
         limiter.onReceived(0, 0, 200, 0);
         for (int i = 0; i < 100; i++) {
-            limiter.reserve(80, 1, granted::add);
+            limiter.reserve(80, 1, 0, granted::add);
         }
 
         for (int i = 0; i < 110; i++) {

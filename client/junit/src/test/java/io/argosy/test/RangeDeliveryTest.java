@@ -144,6 +144,26 @@ final class RangeDeliveryTest {
         assertThat(cachedMax).hasValueBetween(1, 22);
     }
 
+    @Test
+    void urgentMessageEndsTheWaitOfItsBatchAndKnowsItsDeadline() {
+        String topic = name + "-ranked";
+        Duration ttl = Duration.ofDays(1);
+        try (Producer producer = client.producer().build()) {
+            producer.send(Message.builder(topic, new byte[1]).priority(0).build());
+            PushConsumer running = consumer.subscribe(topic)
+                    .batchListener(100, Duration.ofHours(1), this::processAll)
+                    .build();
+            eventually().until(() -> running.cachedMessages() == 1);
+            producer.send(
+                    Message.builder(topic, new byte[1]).priority(255).ttl(ttl).build());
+        }
+
+        eventually().until(() -> processed.size() == 2);
+        assertThat(processed.remove().expiresAt()).isEmpty();
+        assertThat(processed.element().expiresAt())
+                .hasValue(processed.element().storedAt().plus(ttl));
+    }
+
     private ConsumeResult process(ReceivedMessage message) {
         return processAll(List.of(message));
     }

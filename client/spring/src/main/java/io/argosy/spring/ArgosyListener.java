@@ -31,7 +31,10 @@ public @interface ArgosyListener {
     /** The consumer group. Listeners with the same group share the messages, across all processes. */
     String group();
 
-    /** A tag filter, such as {@code "created || paid"}. Cannot be combined with {@link #sql}. */
+    /**
+     * A tag filter, such as {@code "created || paid"}. Cannot be combined with {@link #sql}. Tags have no wildcards; for a
+     * pattern, use {@code sql = "TAGS MATCHES 'orders.*'"}.
+     */
     String tags() default "";
 
     /** An SQL92 filter on the message properties. Cannot be combined with {@link #tags}. */

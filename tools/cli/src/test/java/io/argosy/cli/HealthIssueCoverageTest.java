@@ -100,6 +100,8 @@ final class HealthIssueCoverageTest {
             entry("ABSENT_FILTER", "filtered"),
             entry("LEFT_TOPIC", "left"),
             entry("STARVED_LEVEL", "filtered"),
+            entry("WILDCARD_TAG", "filtered"),
+            entry("EXPIRED_BACKLOG", "filtered"),
             entry("STAYS", "stays"),
             entry("LATE", "late"),
             entry("SHRINKS", "shrinks"),
@@ -122,6 +124,9 @@ final class HealthIssueCoverageTest {
     /** Maps the kinds that only {@code group explain} detects to the kinds that lists report instead. */
     private static final Map<String, String> LIST_KIND_BY_EXPLAIN_KIND = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
 
+    /** These kinds need the description of one consumer group, so lists omit them. */
+    private static final Set<String> DESCRIPTION_BASED_KINDS = Set.of("WILDCARD_TAG", "EXPIRED_BACKLOG");
+
     /** These kinds need rates. With a single sample, the consumer group is only reported as lagging. */
     private static final Set<String> RATE_BASED_KINDS = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
 
@@ -141,6 +146,8 @@ final class HealthIssueCoverageTest {
             "there is no metric for it",
             HealthIssueKind.DISJOINT_SUBSCRIPTIONS,
             "it is advice",
+            HealthIssueKind.WILDCARD_TAG,
+            "such tags are valid",
             HealthIssueKind.KEEPS,
             "it means healthy");
 
@@ -189,7 +196,9 @@ final class HealthIssueCoverageTest {
         Set<String> listed = new TreeSet<>(Set.of("NOT_KNOWN split"));
         SUBJECTS_BY_ISSUE_KIND.forEach((kind, thing) -> {
             String inList = LIST_KIND_BY_EXPLAIN_KIND.getOrDefault(kind, kind);
-            listed.add((singleSample && RATE_BASED_KINDS.contains(inList) ? "LATE" : inList) + " " + thing);
+            if (!DESCRIPTION_BASED_KINDS.contains(kind)) {
+                listed.add((singleSample && RATE_BASED_KINDS.contains(inList) ? "LATE" : inList) + " " + thing);
+            }
         });
         return listed;
     }

@@ -19,11 +19,13 @@ import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.EncryptionInfo;
+import io.argosy.proto.v1.ExpiredCount;
 import io.argosy.proto.v1.FailingMessage;
 import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.GroupTopicFigures;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.LevelLag;
@@ -375,6 +377,8 @@ public final class UnhealthyCluster implements AutoCloseable {
         if (request instanceof DescribeGroupRequest group && group.getName().equals("filtered")) {
             return Optional.of(DescribeGroupResponse.newBuilder()
                     .addAbsentFilters(AbsentFilter.newBuilder().setMessages(5))
+                    .addFilters(GroupFilter.newBuilder().setExpression("a.*"))
+                    .addExpired(ExpiredCount.newBuilder().setWaiting(2))
                     .build());
         }
         if (request instanceof ListClientsRequest clients && clients.getGroup().equals("fewer")) {

@@ -61,6 +61,13 @@ final class MessagePageHandler {
         JsonNode all = found.report().json().path("items");
         ArrayNode page = response.put("whole", found.complete()).putArray("messages");
         IntStream.range(skip, end).forEach(index -> page.add(all.get(index)));
+        if (items.isEmpty() && !key.isEmpty()) {
+            // An ID that the application chose looks like a key.
+            var byId = new FindMessages(filter.clearKey().setMessageId(key).build(), from, to, 1);
+            response.put(
+                    "foundAsId",
+                    !queryRunner.runQuery(byId).report().matches().messages().isEmpty());
+        }
         if (items.size() > end) {
             addNextPageCursor(response.putObject("older"), items.subList(0, end));
         }

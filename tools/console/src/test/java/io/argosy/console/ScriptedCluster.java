@@ -51,6 +51,7 @@ interface ScriptedCluster {
         if (query instanceof FindMessages find) {
             String key = find.filter().getKey();
             return "message " + (key.isEmpty() ? "list" : "query") + " --limit=" + find.limit() + option("--key=", key)
+                    + option("--id=", find.filter().getMessageId())
                     + option("--from=", find.fromTime()) + option("--to=", find.toTime())
                     + option("-- ", find.filter().getTopic());
         }

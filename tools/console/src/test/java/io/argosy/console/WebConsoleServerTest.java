@@ -65,6 +65,7 @@ class WebConsoleServerTest {
             case "group list" -> GROUPS_JSON;
             case "message list --limit=26 -- orders" -> messagesJson(26);
             case "message query --limit=26 --key=order-7" -> messagesJson(2);
+            case "message list --limit=1 --id=page-1" -> messagesJson(1);
             case "message list --limit=51 --to=2026-01-31T12:00:00.001Z -- orders" -> messagesJson(30);
             case "client list" -> """
                     {"items": [{"name": "shop", "group": "billing", "leftAt": "2026-01-31T12:00:00Z"},
@@ -200,6 +201,14 @@ class WebConsoleServerTest {
 
         assertThat(found.path("topic").asText()).isEmpty();
         assertThat(found.path("messages")).hasSize(2);
+    }
+
+    @Test
+    void unknownKeyIsSearchedAsAnId() throws Exception {
+        assertThat(json(get("/api/messages?key=page-1")).path("foundAsId").asBoolean())
+                .isTrue();
+        assertThat(json(get("/api/messages?key=page-2")).path("foundAsId").asBoolean())
+                .isFalse();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.leader.leases.LeasedBatch;
 import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
 import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.StoredMessages;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,26 @@ final class LeasedMessageLoader {
 
     Stream<StoredMessages> allMessages() {
         return loadedMessages.stream().flatMap(List::stream);
+    }
+
+    /** Returns when each loaded message expires, or 0 if it does not. Empty if no message of the topic expires. */
+    List<Long> readExpiresMillis() {
+        if (!queueMessages.hasExpiringMessages(topicId)) {
+            return List.of();
+        }
+        List<Long> all = new ArrayList<>(messageCount);
+        for (int i = 0; i < loadedMessages.size(); i++) {
+            LeasedRange slice = batch.ranges().get(i);
+            long[] deadlines =
+                    queueMessages.deadlines(topicId, slice.queue().key.queueId(), slice.firstOffset(), slice.count());
+            for (StoredMessages stored : loadedMessages.get(i)) {
+                int first = (int) (stored.offset() - slice.firstOffset());
+                for (int at = first; at < first + stored.count(); at++) {
+                    all.add(deadlines[at] == ConsecutiveMessageRange.NO_DEADLINE ? 0 : deadlines[at]);
+                }
+            }
+        }
+        return all;
     }
 
     /** Returns whether loading stopped because response memory could not be reserved even for the first message. */

@@ -37,6 +37,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -496,8 +497,15 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             ranges.add(toRange(delivery.ranges().get(i), loaded.messages(i)));
         }
         String clientTopic = Namespaces.stripPrefix(context.namespace(), topic.name());
+        List<Long> expiresMillis = loaded.readExpiresMillis();
         boolean delivered = loaded.messageCount() > 0
-                && completion.completeUnlessCancelled(new Delivery(clientTopic, ranges, ackPromptly, probe));
+                && completion.completeUnlessCancelled(new Delivery(
+                        clientTopic,
+                        ranges,
+                        ackPromptly,
+                        probe,
+                        expiresMillis,
+                        batchWaitMillis(delivery, expiresMillis)));
         if (delivered) {
             activeSubscription.orElseThrow().averageMessageBytes = (int) (loaded.bytes() / loaded.messageCount());
             consumeService.dependencies().liveness().recordReceived(clientId, loaded.messageCount());
@@ -520,6 +528,25 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             opened.subscription.leases.pushLeases.endLeasesOfStalledResponse(delivery, consumeService.nowMillis());
             opened.wake();
         }
+    }
+
+    /** Limits the wait of urgent messages, and leaves the listener half of the remaining time to live. */
+    private OptionalLong batchWaitMillis(LeasedBatch delivery, List<Long> expiresMillis) {
+        if (batchBytesMax == 0) {
+            return OptionalLong.empty();
+        }
+        boolean urgent = delivery.isUrgent()
+                || (topic.isPriority()
+                        && delivery.ranges().stream()
+                                .anyMatch(range -> range.queue().key.queueId() == topic.queueCount() - 1));
+        long waitMillis = urgent ? RangeDelivery.URGENT_BATCH_WAIT_MILLIS : Long.MAX_VALUE;
+        long nowMillis = consumeService.nowMillis();
+        for (long deadline : expiresMillis) {
+            if (deadline != 0) {
+                waitMillis = Math.min(waitMillis, Math.max(0, deadline - nowMillis) / 2);
+            }
+        }
+        return waitMillis == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(waitMillis);
     }
 
     private Delivery.Range toRange(LeasedRange slice, List<StoredMessages> messages) {

@@ -38,7 +38,7 @@ public final class LeaseTable {
      * clean consumer shutdown. Further failures count toward the message's attempt limit. Otherwise a message that
      * makes every consumer shut down would never be dead-lettered.
      */
-    private static final int UNCOUNTED_DELIVERY_FAILURES_MAX = 5;
+    static final int UNCOUNTED_DELIVERY_FAILURES_MAX = 5;
 
     /** How often the same messages are resent to a client that retries its receive request after a lost response. */
     private static final int LOST_RESPONSE_RESENDS_MAX = 5;
@@ -267,6 +267,7 @@ public final class LeaseTable {
         boolean counts = end.countsAsAttempt;
         if (!counts) {
             delivery.failuresNotCountedAsAttempts++;
+            delivery.cleanCloses += end == DeliveryFailureKind.CONSUMER_CLOSED ? 1 : 0;
             counts = delivery.failuresNotCountedAsAttempts >= UNCOUNTED_DELIVERY_FAILURES_MAX;
         }
         if (counts) {

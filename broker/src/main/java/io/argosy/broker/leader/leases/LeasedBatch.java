@@ -16,6 +16,7 @@ public final class LeasedBatch {
     private final boolean resent;
     private final List<LeasedRange> ranges = new ArrayList<>();
     private int messageCount;
+    boolean urgent;
 
     /**
      * @param resent whether these messages are being resent to a client that retried its request. The first response
@@ -27,6 +28,11 @@ public final class LeasedBatch {
 
     public boolean resent() {
         return resent;
+    }
+
+    /** Returns whether the consumer should not wait for more messages, mainly because those wait for these. */
+    public boolean isUrgent() {
+        return urgent;
     }
 
     public List<LeasedRange> ranges() {

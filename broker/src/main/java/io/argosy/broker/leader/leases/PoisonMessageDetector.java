@@ -30,8 +30,14 @@ final class PoisonMessageDetector {
         this.consumerCrashTracker = consumerCrashTracker;
     }
 
+    /**
+     * Clean shutdowns raise no suspicion until the next one would count as an attempt. From then on, a message that makes
+     * its consumers shut down would use up the attempts of the messages that are delivered with it.
+     */
     static boolean isSuspect(UnackedRange delivery) {
-        return delivery.failuresNotCountedAsAttempts >= SUSPECT_FAILURES_MIN;
+        int failures = delivery.failuresNotCountedAsAttempts;
+        return failures - delivery.cleanCloses >= SUSPECT_FAILURES_MIN
+                || failures + 1 >= LeaseTable.UNCOUNTED_DELIVERY_FAILURES_MAX;
     }
 
     /** Empty if there is no suspect to redeliver, or if the consumer is still being tested with another one. */

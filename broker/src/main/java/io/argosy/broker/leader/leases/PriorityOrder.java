@@ -21,18 +21,42 @@ final class PriorityOrder {
 
     private int lastRotationLevel;
 
+    private boolean nextProbeRotates;
+    private int lastProbeRotationLevel = -1;
+
     PriorityOrder(IntSupplier factor) {
         this.factor = factor;
+    }
+
+    private static void sortByLevel(Deque<QueueDeliveryState> queues, Comparator<Integer> order) {
+        List<QueueDeliveryState> sorted = new ArrayList<>(queues);
+        sorted.sort(Comparator.comparing(queue -> queue.key.queueId(), order));
+        queues.clear();
+        queues.addAll(sorted);
     }
 
     /** Sorts the queues for the next request: downward from its first level, and then from the highest level. */
     void sort(Deque<QueueDeliveryState> queues) {
         int below = nextRotationPercent() >= PRIORITY_FACTOR_STRICT ? lastRotationLevel : Integer.MAX_VALUE;
-        List<QueueDeliveryState> sorted = new ArrayList<>(queues);
-        sorted.sort(Comparator.comparing((QueueDeliveryState queue) -> queue.key.queueId() >= below)
-                .thenComparingInt(queue -> -queue.key.queueId()));
-        queues.clear();
-        queues.addAll(sorted);
+        sortByLevel(
+                queues, Comparator.comparing((Integer level) -> level >= below).thenComparingInt(level -> -level));
+    }
+
+    /**
+     * Sorts the queues for the next backoff probe. Every other probe starts at the highest level. The rest start at each
+     * level in turn, or poison messages at the highest level would hide a recovery.
+     */
+    void sortForProbe(Deque<QueueDeliveryState> queues) {
+        Comparator<Integer> inTurn = Comparator.comparing((Integer level) -> level <= lastProbeRotationLevel)
+                .thenComparingInt(level -> level);
+        sortByLevel(queues, nextProbeRotates ? inTurn : Comparator.reverseOrder());
+    }
+
+    void onProbed(LeasedBatch batch) {
+        if (nextProbeRotates) {
+            lastProbeRotationLevel = batch.ranges().get(0).queue().key.queueId();
+        }
+        nextProbeRotates = !nextProbeRotates;
     }
 
     /** Counts a request that received messages. Empty polls do not count, or they would distort the percentage. */

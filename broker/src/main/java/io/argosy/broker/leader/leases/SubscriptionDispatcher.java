@@ -270,16 +270,20 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
         if (!batch.isEmpty()) {
             backoff.startProbe(request.clientId, leases.count() > before);
+            if (priorityOrder.isPresent()) {
+                priorityOrder.get().onProbed(batch);
+            }
         }
         return batch;
     }
 
     private LeasedBatch lease(LeaseRequest request, Redelivery redelivery) {
         LeasedBatch batch = new LeasedBatch(false);
-        // Backoff probes ignore priorities, or poison messages at the highest level would hide a recovery.
         boolean byPriority = priorityOrder.isPresent() && redelivery == Redelivery.LOWEST;
         if (byPriority) {
             priorityOrder.get().sort(readyQueues);
+        } else if (priorityOrder.isPresent()) {
+            priorityOrder.get().sortForProbe(readyQueues);
         }
         for (int turns = readyQueues.size(); turns > 0 && batch.messageCount() < request.messagesMax; turns--) {
             QueueDeliveryState queue = readyQueues.pollFirst();
@@ -301,6 +305,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
         }
         deadlines.clearCache();
+        batch.urgent |= isFull() || deliveryLimitedByMemory;
         if (byPriority && !batch.isEmpty()) {
             priorityOrder.get().onServed(batch);
         }
@@ -526,6 +531,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                                 && !queue.poisonMessageDetector.mayDeliver(known.get(), request.clientId))) {
                     break;
                 }
+                batch.urgent = batch.urgent
+                        || groups.scanEndOffset() < queue.endOffset
+                        || next.get().nextOffsets(2).size() > 1;
                 groups.onDelivered(next.get(), offset);
                 int attempts = known.map(delivery -> delivery.lease.attempt()).orElse(0);
                 grantLease(queue, offset, 1, attempts + 1, request, batch);
@@ -681,6 +689,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 request.kind,
                 "");
         batch.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
+        // A message that is passed from one closing consumer to the next must not start its wait anew each time.
+        batch.urgent |= queue.firstDelivery(first, first + 1)
+                .filter(known -> known.cleanCloses > 1)
+                .isPresent();
         leases.lease(queue, first, count, lease);
     }
 

@@ -45,6 +45,9 @@ final class UnackedRange {
     /** Failures that were not the message's fault, such as a lost response. Exempt from the attempt limit. */
     int failuresNotCountedAsAttempts;
 
+    /** How many of those were clean shutdowns of the consumer. */
+    int cleanCloses;
+
     UnackedRange(QueueDeliveryState queue, long offset, long end, Lease lease) {
         this.queue = queue;
         this.offset = offset;

@@ -42,6 +42,8 @@ final class IncomingMessage {
 
     long offset;
 
+    boolean duplicate;
+
     /** The topic ID, which is embedded in the message ID returned to remoting producers. */
     int topicNumberForOffsetMessageId;
 
@@ -105,7 +107,8 @@ final class IncomingMessage {
                 offset,
                 topicNumberForOffsetMessageId,
                 transactionId,
-                recallHandle);
+                recallHandle,
+                duplicate);
     }
 
     String id() {

@@ -378,6 +378,7 @@ public final class MessagePublisher implements Publisher {
                 IncomingMessage message = part.messages.get(i);
                 if (outcome instanceof PublishOutcome.Located located) {
                     setResultOfChosenId(message, topic, located.locations().get(first + i));
+                    message.duplicate = located.duplicates().get(first + i);
                 } else if (message.condition.isEmpty()) {
                     message.offset = outcome.offset(first + i);
                     if (senderId != 0) {

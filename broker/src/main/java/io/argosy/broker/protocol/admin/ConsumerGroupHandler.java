@@ -167,12 +167,9 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                         .isEmpty())
                 .setCanComeBack(call.allReplicasSupportUndo());
         mode.ifPresent(response::setRemotingMode);
-        groupTable()
-                .expiredCounts(request.getName())
-                .forEach((topicId, counts) -> response.addExpiredBuilder()
-                        .setTopic(topicName(topicId))
-                        .setDeadLettered(counts.deadLettered())
-                        .setDiscarded(counts.discarded()));
+        response.addAllExpired(
+                new ExpiredMessageCounter(groupTable(), dependencies.state().queues(), clock.millis())
+                        .count(found.get(), this::topicName));
         new TopicAndGroupStatistics(dependencies)
                 .pendingRetries(request.getName(), found.get().queues())
                 .ifPresent(response::setPendingRetries);

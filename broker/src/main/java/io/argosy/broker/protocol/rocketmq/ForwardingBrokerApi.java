@@ -56,6 +56,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.wire.protocol.NamedProducerFields;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
@@ -124,7 +125,8 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
                             ? OffsetIdTopicNumbers.UNKNOWN
                             : location.get(1).intValue(),
                     Optional.of(entry.getTransactionId()).filter(id -> !id.equals(entry.getMessageId())),
-                    Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty())));
+                    Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty()),
+                    NamedProducerFields.isDuplicate(entry)));
         }
         // If the leader rejected the whole request, there are no per-message results, so report the overall status.
         completeWithStatus(

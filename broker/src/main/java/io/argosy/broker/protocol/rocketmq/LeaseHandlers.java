@@ -16,6 +16,7 @@ import io.argosy.broker.api.ReceiveAndAckApi.VisibilityChange;
 import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.broker.state.queue.StoredMessages;
+import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v2.AckMessageEntry;
@@ -86,10 +87,11 @@ public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageE
                 encodeMessages(decoded, delivery, responses);
             }
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
-            responses.add(ReceiveMessageResponse.newBuilder()
+            var last = RangeReceiveResponse.newBuilder()
                     .setDeliveryTimestamp(now)
-                    .build()
-                    .toByteString());
+                    .addAllExpiresMillis(delivery.expiresMillis());
+            delivery.batchWaitMillis().ifPresent(last::setBatchWaitMillis);
+            responses.add(last.build().toByteString());
             return responses;
         }));
     }

@@ -110,6 +110,9 @@ final class SendResponseEncoder {
             bytes += CodedOutputStream.computeStringSize(
                     ENTRY_RECALL_HANDLE_FIELD, message.recallHandle().get());
         }
+        if (message.duplicate()) {
+            bytes += CodedOutputStream.computeBoolSize(NamedProducerFields.DUPLICATE_FIELD, true);
+        }
         return bytes;
     }
 
@@ -127,6 +130,9 @@ final class SendResponseEncoder {
         }
         if (message.recallHandle().isPresent()) {
             out.writeString(ENTRY_RECALL_HANDLE_FIELD, message.recallHandle().get());
+        }
+        if (message.duplicate()) {
+            out.writeBool(NamedProducerFields.DUPLICATE_FIELD, true);
         }
     }
 

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,12 +75,14 @@ final class ChosenIdTable {
         deleteExpired(nowMillis, batch.count() + EXTRA_DELETIONS);
         Map<ByteBuffer, MessageLocation> added = new LinkedHashMap<>();
         List<MessageLocation> locations = new ArrayList<>(batch.count());
+        BitSet dropped = new BitSet();
         int position = batch.messagesPosition();
         for (int i = 0; i < batch.count(); i++) {
             ByteBuffer key = idKey(batch, position, batch.messageLength(i));
             position += batch.messageLength(i);
             MessageLocation location = find(key, nowMillis).orElse(added.get(key));
             duplicates[i] = location != null;
+            dropped.set(i, duplicates[i]);
             if (location == null) {
                 // A duplicate leaves a gap in the tickets, but none in the offsets.
                 location =
@@ -94,7 +97,7 @@ final class ChosenIdTable {
             }
             remember(batch.topicId(), added, logIndex, nowMillis + window.toMillis());
         }
-        return new PublishOutcome.Located(locations);
+        return new PublishOutcome.Located(locations, dropped);
     }
 
     private Optional<MessageLocation> find(ByteBuffer key, long nowMillis) {

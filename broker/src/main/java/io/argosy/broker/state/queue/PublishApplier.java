@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
@@ -78,6 +79,7 @@ public final class PublishApplier implements CommandApplier {
     private long[] batchMessageOffsets = new long[16];
 
     private final StoredMessageCounters storedMessageCounters = new StoredMessageCounters();
+    private final LongAdder chosenIdDuplicates = new LongAdder();
 
     private static final class DedupKeyRange {
         final long firstKey;
@@ -167,6 +169,11 @@ public final class PublishApplier implements CommandApplier {
         return storedMessageCounters;
     }
 
+    /** Returns how many messages were dropped since the start because their chosen ID was known. Thread-safe. */
+    public long chosenIdDuplicates() {
+        return chosenIdDuplicates.sum();
+    }
+
     @Override
     public Set<Command.Kind> kinds() {
         return Set.of(Command.Kind.PUBLISH, Command.Kind.HOLD);
@@ -229,6 +236,7 @@ public final class PublishApplier implements CommandApplier {
         }
         int duplicates = (int)
                 IntStream.range(0, batch.count()).filter(i -> duplicateFlags[i]).count();
+        chosenIdDuplicates.add(duplicates);
         if (hold.isPresent()) {
             addPendingNonDuplicates(hold.get(), entry.index(), duplicates, outcome, timeMillis);
         } else {

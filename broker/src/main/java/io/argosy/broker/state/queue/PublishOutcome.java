@@ -1,6 +1,7 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -64,8 +65,9 @@ public sealed interface PublishOutcome {
      * The result for messages whose IDs the application chose.
      *
      * @param locations the location of each message or of its original; see {@link ChosenIdTable#deduplicate}
+     * @param duplicates the positions of the messages that were dropped
      */
-    record Located(List<MessageLocation> locations) implements PublishOutcome {
+    record Located(List<MessageLocation> locations, BitSet duplicates) implements PublishOutcome {
         @Override
         public long offset(int ordinal) {
             return locations.get(ordinal).offset();

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,12 +21,14 @@ import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ExpiredCounts;
+import io.argosy.proto.v1.RangeReceiveResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.protocol.RangeDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +46,12 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
     private static final int NO_TTL = 0;
 
     private TopicType type = TopicType.NORMAL;
+    private boolean closesCleanly;
+
+    @Override
+    public boolean closedCleanly(String client) {
+        return closesCleanly;
+    }
 
     private void createTopic(TopicType ofType) {
         type = ofType;
@@ -333,5 +342,70 @@ class PriorityAndExpiryTest extends ConsumerGroupFixture {
         assertThat(bodies(received)).isEqualTo("xa");
         assertThat(received.get(0).getSystemProperties().getPriority()).isEqualTo(2);
         assertThat(received.get(0).getUserPropertiesMap()).doesNotContainKey("ARGOSY_TTL_MS");
+    }
+
+    @Test
+    void everyOtherBackoffProbeTakesTheHighestLevel() {
+        createTopic(TopicType.PRIORITY);
+        store(0, "0", 20, NO_TTL);
+        receive(5, "*").messages().forEach(message -> nack(message, 1, "grpc-java"));
+        store(1, "1", 20, NO_TTL);
+        store(2, "2", 20, NO_TTL);
+        advanceTime(31);
+
+        List<Message> probes = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            probes.addAll(receive(true).messages());
+            advanceTime(12);
+        }
+
+        assertThat(bodies(probes)).isEqualTo("20212220");
+    }
+
+    @Test
+    void cleanClosesIsolateNoMessageUntilTheyWouldCostAttempts() {
+        createTopic(TopicType.NORMAL);
+        closesCleanly = true;
+        store(0, "a", 5, NO_TTL);
+
+        List<String> deliveries = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            RangeReceiveResponse response = receiveRanges();
+            deliveries.add(response.getMessageCount() + (response.hasBatchWaitMillis() ? " urgent" : ""));
+            disconnectListeners.forEach(listener -> listener.accept("c"));
+            clientGoneListeners.forEach(listener -> listener.accept("c"));
+            loop.runUntilIdle();
+            advanceTime(6);
+        }
+
+        assertThat(deliveries).containsExactly("5", "5", "5 urgent", "5 urgent", "1 urgent");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NORMAL, 2, 2, 0,",
+        "NORMAL, 0, 2, 2, 1000",
+        "PRIORITY, 1, 1, 0,",
+        "PRIORITY, 2, 1, 2, 50",
+        "FIFO, 0, 1, 0,",
+        "FIFO, 0, 2, 0, 50"
+    })
+    void batchWaitIsLimitedByDeadlineTopPriorityAndBlockedSuccessors(
+            TopicType ofType, int queueId, int count, int ttlSeconds, Long expectedMillis) {
+        createTopic(ofType);
+        store(queueId, "a", count, ttlSeconds);
+
+        RangeReceiveResponse response = receiveRanges();
+
+        assertThat(response.getMessageCount()).isPositive();
+        assertThat(response.hasBatchWaitMillis() ? response.getBatchWaitMillis() : null)
+                .isEqualTo(expectedMillis);
+    }
+
+    /** Returns all parts of the response, merged. */
+    private RangeReceiveResponse receiveRanges() {
+        Sink sink = receiveFrom(
+                "orders", client("grpc-java"), RangeDelivery.request(ConsumingFixture.pushRequest("g"), 1 << 20));
+        return parse(RangeReceiveResponse.parser(), ByteString.copyFrom(sink.responses));
     }
 }

@@ -103,6 +103,17 @@ class RangeLeasesTest extends SubscriptionFixture {
         assertThat(expiryChecks).isLessThan(10 * MESSAGES);
     }
 
+    @Test
+    void deliveryThatReachesTheInFlightLimitIsUrgent() {
+        subscription.onAppended(0, 2L * ConsumeConfig.DEFAULT.leasesMax(), queueId -> 0);
+        LeasedBatch last = receive(2);
+        for (long nonce = 3; !subscription.isFull(); nonce++) {
+            assertThat(last.isUrgent()).isFalse();
+            last = receive(nonce);
+        }
+        assertThat(last.isUrgent()).isTrue();
+    }
+
     /** Called for every message that a receive considers for redelivery. */
     @Override
     public boolean hasExpiringMessages() {

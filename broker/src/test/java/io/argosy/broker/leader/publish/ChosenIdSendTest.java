@@ -52,6 +52,8 @@ final class ChosenIdSendTest extends SendFixture {
         assertThat(results)
                 .extracting(result -> NamedProducerFields.queueIdOf(result).orElseThrow() + "@" + result.getOffset())
                 .containsExactly("0@1", "2@0");
+        assertThat(results).extracting(NamedProducerFields::isDuplicate).containsExactly(true, false);
+        assertThat(leader.state.publishApplier().chosenIdDuplicates()).isEqualTo(2);
         assertThat(stored(0)).extracting(SystemProperties::getMessageId).containsExactly("a", "b");
         assertThat(stored(2)).extracting(SystemProperties::getMessageId).containsExactly("c");
     }

@@ -130,8 +130,8 @@ class PlantedBugDetectionTest {
                         Rule.PRIORITY,
                         "a receive starts at the lowest level",
                         "leader/leases/PriorityOrder.java",
-                        "-queue.key.queueId()",
-                        "queue.key.queueId()",
+                        "level -> -level",
+                        "level -> level",
                         26),
                 new Fault(
                         Rule.PRIORITY,

@@ -149,6 +149,9 @@ public final class MetricCatalog {
             gauge("argosy_disk_free_ratio", "Free fraction of the file system that holds the data directory"),
             counter("argosy_publish_total", "Messages stored by this replica"),
             counter("argosy_publish_bytes_total", "Bytes of the log entries of stored messages"),
+            counter(
+                    "argosy_publish_duplicates_total",
+                    "Messages that were acknowledged but not stored, because their chosen ID was a duplicate"),
             gauge("argosy_produce_bytes", "Bytes of batches from Argosy Java producers that are not acknowledged yet"),
             counter("argosy_fetch_bytes_total", "Bytes sent on Fetch streams, which Argosy pull consumers use"),
             counter("argosy_fetch_disk_bytes_total", "Bytes sent on Fetch streams that had to be read from disk"),

@@ -16,6 +16,9 @@ public final class NamedProducerFields {
     /** The repeated field of a result that begins with the queue ID. Remoting producers get it too. */
     public static final int LOCATION_FIELD = 1000;
 
+    /** The boolean field of a result that is true if the message was dropped as a duplicate. */
+    public static final int DUPLICATE_FIELD = 1001;
+
     private NamedProducerFields() {}
 
     public static SendMessageRequest.Builder setName(SendMessageRequest.Builder request, String name) {
@@ -30,5 +33,12 @@ public final class NamedProducerFields {
         return location.isEmpty()
                 ? OptionalInt.empty()
                 : OptionalInt.of(location.get(0).intValue());
+    }
+
+    public static boolean isDuplicate(SendResultEntry result) {
+        return result.getUnknownFields()
+                .getField(DUPLICATE_FIELD)
+                .getVarintList()
+                .contains(1L);
     }
 }

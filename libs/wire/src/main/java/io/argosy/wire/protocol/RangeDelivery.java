@@ -27,6 +27,9 @@ public final class RangeDelivery {
     /** The maximum number of messages in one acknowledgement request that has ranges. */
     public static final int ACK_MESSAGES_MAX = 4 * RECEIVE_MESSAGES_MAX;
 
+    /** How long urgent messages wait for a listener's batch to fill. With no wait, each response would be its own batch. */
+    public static final long URGENT_BATCH_WAIT_MILLIS = 50;
+
     private static final int FIELD_NUMBER = 7003;
     private static final int HANDLE_OFFSET_POSITION = 18;
 

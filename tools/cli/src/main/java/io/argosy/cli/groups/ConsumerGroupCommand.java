@@ -124,7 +124,8 @@ public final class ConsumerGroupCommand extends ParentCommand {
             group.failures().forEach(failure -> notes.add(formatPendingRetriesNote(failure.failure())));
             group.expired()
                     .forEach(count -> notes.add("topic " + count.getTopic() + ": expired messages: "
-                            + count.getDeadLettered() + " dead-lettered, " + count.getDiscarded() + " discarded"));
+                            + count.getDeadLettered() + " dead-lettered, " + count.getDiscarded() + " discarded, "
+                            + (count.getMoreWaiting() ? "at least " : "") + count.getWaiting() + " still in the lag"));
             group.warnings().forEach(warning -> notes.add("!! " + ControlCharEscaper.escape(warning)));
             return notes;
         }

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -54,6 +55,8 @@ final class BulkMessageSender {
 
     private final LongAdder acknowledgedCount = new LongAdder();
     private final LongAdder failedCount = new LongAdder();
+    private final LongAdder duplicateCount = new LongAdder();
+    private final LongAccumulator firstDuplicateLine = new LongAccumulator(Math::min, Long.MAX_VALUE);
     private final AtomicReference<@Nullable FailedSend> firstFailure = new AtomicReference<>();
     /** Stays small, because sending stops after {@link #FAILURES_MAX} failures. */
     private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
@@ -96,6 +99,10 @@ final class BulkMessageSender {
                 CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
                 var unused = outcome.whenComplete((receipt, failure) -> {
                     if (failure == null) {
+                        if (receipt.isDuplicate()) {
+                            firstDuplicateLine.accumulate(line.number());
+                            duplicateCount.increment();
+                        }
                         acknowledgedCount.increment();
                         progress.add(1);
                     } else {
@@ -173,6 +180,17 @@ final class BulkMessageSender {
         return acknowledgedCount() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
 
+    /** Empty if no message was dropped as a duplicate. */
+    Optional<String> describeDuplicates() {
+        return duplicateCount.sum() == 0
+                ? Optional.empty()
+                : Optional.of(
+                        TextFormatting.formatCountWithWasOrWere(duplicateCount.sum(), "duplicate")
+                                + " acknowledged but not stored, the first at line "
+                                + TextFormatting.formatNumber(firstDuplicateLine.get())
+                                + ". This is expected after a rerun or a retry. If different messages share an ID, give each its own ID");
+    }
+
     /** Describes the unsent messages and how to resend them. Empty if all messages were sent. */
     Optional<String> describeUnsentMessages() {
         FailedSend first = firstFailure.get();
@@ -234,7 +252,7 @@ final class BulkMessageSender {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return "Stopped. " + resumeHint();
+        return "Stopped. " + describeDuplicates().map(text -> text + ". ").orElse("") + resumeHint();
     }
 
     private String resumeHint() {
@@ -259,6 +277,7 @@ final class BulkMessageSender {
                 .put("sent", sentCount)
                 .put("acknowledged", acknowledgedCount())
                 .put("failed", failedCount.sum())
+                .put("duplicates", duplicateCount.sum())
                 .put("millis", progress.elapsed().toMillis())
                 .put("perSecond", Math.round(progress.ratePerSecond()));
         if (hasLineNumbers) {
@@ -273,11 +292,14 @@ final class BulkMessageSender {
                 "ProduceReport",
                 body,
                 () -> TextFormatting.format(
-                        "sent %,d, acknowledged %,d, failed %,d in %.1f s (%,.0f/s)%n",
+                        "sent %,d, acknowledged %,d, failed %,d in %.1f s (%,.0f/s)%s%n",
                         sentCount,
                         acknowledgedCount(),
                         failedCount.sum(),
                         progress.elapsed().toMillis() / 1000.0,
-                        progress.ratePerSecond()));
+                        progress.ratePerSecond(),
+                        duplicateCount.sum() == 0
+                                ? ""
+                                : TextFormatting.format(", duplicates %,d", duplicateCount.sum())));
     }
 }

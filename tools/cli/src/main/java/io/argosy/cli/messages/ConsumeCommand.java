@@ -11,12 +11,13 @@ import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.cli.connection.ClusterClientCommand;
-import io.argosy.cli.groups.GroupPauseCheck;
+import io.argosy.cli.groups.IdleGroupCheck;
 import io.argosy.cli.output.ProgressLine;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.name.Namespaces;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -52,7 +53,7 @@ import picocli.CommandLine.Parameters;
 public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
 
     /** An idle command stops checking whether the consumer group is paused if one check takes longer than this. */
-    private static final long SLOW_PAUSE_CHECK_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long SLOW_IDLE_CHECK_NANOS = Duration.ofSeconds(3).toNanos();
 
     /** A small batch size, because messages that are received but not printed must be returned to the broker. */
     private static final int BATCH_SIZE_MAX = 32;
@@ -129,11 +130,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private long consumedCount;
     private long lastMessageNanos;
-    /** Turned off once a check takes longer than {@link #SLOW_PAUSE_CHECK_NANOS}. */
-    private boolean checksIfGroupPaused = true;
+    /** Turned off once a check takes longer than {@link #SLOW_IDLE_CHECK_NANOS}. */
+    private boolean checksIdleGroup = true;
 
     /** The latest notice that the consumer group is paused, or empty if it was not paused when last asked. */
     private Optional<String> pauseNotice = Optional.empty();
+
+    private Optional<String> expiryNotice = Optional.empty();
 
     @Override
     public Integer call() {
@@ -216,7 +219,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     boolean nothing = ++emptyInARow >= brokerGroups;
                     boolean ends = nothing && (untilEnd || isIdle());
                     if (emptyInARow == brokerGroups || ends) {
-                        reportIfGroupPaused(name);
+                        explainIdleGroup(name);
                     }
                     if (ends) {
                         return;
@@ -243,16 +246,21 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         }
     }
 
-    /** Tells the user if the consumer group is paused, because the topic would otherwise look empty. */
-    private void reportIfGroupPaused(String name) {
-        if (!checksIfGroupPaused) {
+    /** Tells the user about a pause or expired messages, because the topic would otherwise look empty. */
+    private void explainIdleGroup(String name) {
+        if (!checksIdleGroup) {
             return;
         }
         long startNanos = System.nanoTime();
-        Optional<String> now = GroupPauseCheck.pauseNotice(connection, name);
-        checksIfGroupPaused = System.nanoTime() - startNanos < SLOW_PAUSE_CHECK_NANOS;
+        IdleGroupCheck check = new IdleGroupCheck(connection, name);
+        Optional<String> now = check.pauseNotice();
+        checksIdleGroup = System.nanoTime() - startNanos < SLOW_IDLE_CHECK_NANOS;
         now.filter(text -> !now.equals(pauseNotice)).ifPresent(connection::printNote);
         pauseNotice = now;
+        if (expiryNotice.isEmpty()) {
+            expiryNotice = check.expiryNotice(Namespaces.join(namespace, topic));
+            expiryNotice.ifPresent(connection::printNote);
+        }
     }
 
     private List<ReceivedMessage> receive(

@@ -153,9 +153,10 @@ final class JsonLinesFormat implements LineToMessageParser {
                 ? Optional.empty()
                 : Optional.of("these JSON fields were not imported: "
                         + ControlCharEscaper.escape(String.join(", ", unknownFields))
-                        + ". The fields of a message are body or bodyBase64, keys, tag, properties and messageGroup."
+                        + ". The fields of a message are body or bodyBase64, keys, tag, properties, messageGroup and,"
+                        + " with --producer-name, messageId. For a time to live, use --ttl or the property ARGOSY_TTL_MS."
                         + (unknownFields.contains("priority")
-                                ? " To import a priority, set the field kind to Message."
+                                ? " To import a priority, add \"kind\":\"Message\" to the line."
                                 : "")
                         + " To send each whole line as the body, omit --format");
     }

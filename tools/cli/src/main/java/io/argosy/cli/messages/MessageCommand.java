@@ -186,6 +186,7 @@ public final class MessageCommand extends ParentCommand {
             FindMessagesRequest.Builder request =
                     FindMessagesRequest.newBuilder().setTopic(topic);
             filter.applyTo(request);
+            filter.wildcardWarning().ifPresent(connection::printNote);
             return searchOptions.searchAndPrint(connection, request);
         }
     }

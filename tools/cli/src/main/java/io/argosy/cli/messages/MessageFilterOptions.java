@@ -3,6 +3,7 @@ package io.argosy.cli.messages;
 import io.argosy.admin.CommandFailure;
 import io.argosy.client.Filter;
 import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.wire.protocol.TagWildcards;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,9 +40,7 @@ final class MessageFilterOptions {
 
     /** Returns a warning if a tag looks like a pattern. It is not an error, because such tags are valid. */
     Optional<String> wildcardWarning() {
-        return tags.stream()
-                .filter(tag -> !tag.strip().equals("*") && (tag.contains("*") || tag.contains("#")))
-                .findFirst()
+        return TagWildcards.firstIn(String.join(" || ", tags))
                 .map(tag -> "warning: --tag has no wildcards, and a consumer group skips messages with other tags."
                         + " For a pattern, use --where \"TAGS MATCHES '" + tag + "'\"");
     }

@@ -299,7 +299,6 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                         "argosy: skipped " + TextFormatting.formatCount(lines.emptyLineCount(), "empty line"));
             }
             lines.lineEndingWarning().ifPresent(warning -> connection.printNote("argosy: " + warning));
-            lineFormat.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
             if (linesWithExtraCells > 0) {
                 connection.printNote(TextFormatting.format(
                         "argosy: %,d lines have more cells than --format has fields. The extra cells were sent as"
@@ -307,6 +306,9 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                         linesWithExtraCells));
             }
             return code;
+        } finally {
+            // An ignored field can be the reason why every line was rejected.
+            lineFormat.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
         }
     }
 
@@ -420,6 +422,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             throw SendMessage.toCliFailure(sends.firstFailure().get(), topic, connection.config());
         }
         sends.printReport(connection.output(), topic, progress);
+        sends.describeDuplicates().ifPresent(note -> connection.printNote("argosy: " + note));
         sends.describeUnsentMessages().ifPresent(problem -> connection.printNote("argosy: " + problem));
         return sends.exitCode();
     }

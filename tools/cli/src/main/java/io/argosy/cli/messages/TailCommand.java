@@ -70,6 +70,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
         MessageOutputTemplate template = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.applyTo(request);
+        filter.wildcardWarning().ifPresent(connection::printNote);
         BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
         try (AdminClient admin = connection.openAdminClient()) {
             List<Group> groups = admin.groups();

@@ -9,13 +9,17 @@ import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyAdmin;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.ConsumeResult;
+import io.argosy.client.Filter;
 import io.argosy.client.GroupOptions;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
+import io.argosy.client.PushConsumer;
 import io.argosy.client.TopicDescription;
 import io.argosy.client.TopicOptions;
 import io.argosy.embedded.DevCluster;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -207,6 +211,29 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
             runOk("consume stale --group keeper --count 1");
             await().untilAsserted(() -> run("group explain keeper --for 1ms")
                     .assertOutContains("expiry has dead-lettered 1 message", "--if-expired discard"));
+            await().untilAsserted(() ->
+                    run("consume stale --group keeper --idle 10ms").assertErrContains("1 message of stale expired"));
+
+            producer.send(Message.of("stale", new byte[1]));
+            producer.send(Message.builder("stale", new byte[1])
+                    .ttl(Duration.ofHours(1))
+                    .build());
+            await().untilAsserted(() -> run("group explain discarder --for 1ms")
+                    .assertOutContains("The lag on stale includes 1 expired message,"));
+        }
+    }
+
+    @Test
+    @LongRun // A new leader lists filters only after its grace period.
+    void wildcardInATagFilterIsExplained() {
+        runOk("produce tagged -m a --tag a.b");
+        runOk("message list tagged --tag a.*").assertErrContains("--tag has no wildcards");
+        PushConsumer consumer = client.pushConsumer("literal")
+                .subscribe("tagged", Filter.tags("a.*"))
+                .listener(message -> ConsumeResult.SUCCESS)
+                .build();
+        try (consumer) {
+            await().untilAsserted(() -> run("group explain literal --for 1ms").assertOutContains("TAGS MATCHES 'a.*'"));
         }
     }
 }

@@ -93,8 +93,15 @@ final class MessageCommandsTest extends ClusterPerClass {
         runOk("topic create ranked --type priority --queues 3");
         runOk("topic create ranked-copy --type priority --queues 3");
         runOk("produce ranked -m a --priority 2 --ttl 1h -k k --producer-name p --id 1")
-                .assertOutContains("stored 1 in");
-        runOk("produce ranked --producer-name p --format %i,%p,%v -f", writeFile("1,2,again\n2,0,b"));
+                .assertOutContains("stored 1 in priority level 2");
+        runOk("produce ranked -m a --priority 0 --producer-name p --id 1")
+                .assertOutContains("duplicate: nothing was stored", "queue 2 at offset 0");
+        run("produce ranked --format json -f", writeFile("{\"body\":\"a\",\"priority\":2}"))
+                .assertErrContains("with a priority", "add \"kind\":\"Message\"", "--ttl");
+        var imported = runOk(
+                "produce ranked --producer-name p --format %i,%p,%v -f", writeFile("2,0,b\n1,2,again\n2,0,other"));
+        imported.assertOutContains("acknowledged 3, failed 0", "duplicates 2");
+        imported.assertErrContains("2 duplicates were acknowledged but not stored, the first at line 2");
         run(
                         "produce ranked --producer-name p --columns id=n,priority=p,body=b -f",
                         writeFile("n,p,b\n,1,x\n4,-1,x\n5,high,x\n3,1,c"))

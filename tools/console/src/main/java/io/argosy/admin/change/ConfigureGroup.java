@@ -90,7 +90,8 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 .mapToLong(retry -> delays.get(Math.min(retry, delays.size() - 1)))
                 .sum();
         if (totalMillis <= FAILURE_DURATION_BEFORE_BACKOFF.toMillis()) {
-            fanOut.printNote("warning: the first messages of an outage will move to the dead-letter queue. A message"
+            fanOut.printNote("warning: consumer group " + request.getName()
+                    + " will dead-letter the first messages of an outage. A message"
                     + " can use up all its delivery attempts within "
                     + Durations.format(totalMillis)
                     + ", but the consumer group backs off only after every delivery has failed for "

@@ -20,6 +20,7 @@ import io.argosy.client.SendReceipt;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -50,32 +51,39 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
                 throw toCliFailure(e, topic, cluster);
             }
             created.ifPresent(name -> reportTopicCreation(name, cluster, notes));
-            message.priority().ifPresent(priority -> reportCappedPriority(client, topic, priority, notes));
+            OptionalInt level = message.priority().isPresent() && !receipt.isDuplicate()
+                    ? reportCappedPriority(client, topic, message.priority().getAsInt(), notes)
+                    : OptionalInt.empty();
             ObjectNode body = JsonDocuments.newObject()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
                     .put("brokerGroup", receipt.queue().group())
                     .put("queueId", receipt.queue().queueId())
-                    .put("queueOffset", receipt.queueOffset());
+                    .put("queueOffset", receipt.queueOffset())
+                    .put("duplicate", receipt.isDuplicate());
             receipt.recallHandle().ifPresent(handle -> body.put("recallHandle", handle));
             return new ChangeResult(
-                    "SendReceipt", body, describe(receipt, TopicBrowser.brokerGroupCount(client, topic) > 1));
+                    "SendReceipt", body, describe(receipt, level, TopicBrowser.brokerGroupCount(client, topic) > 1));
         }
     }
 
     /** @param multiGroup whether the topic spans several broker groups, so that the text must name one */
-    private String describe(SendReceipt receipt, boolean multiGroup) {
-        if (receipt.recallHandle().isPresent()) {
-            return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "
-                    + receipt.recallHandle().get() + "'";
+    private String describe(SendReceipt receipt, OptionalInt level, boolean multiGroup) {
+        String stored = receipt.isDuplicate()
+                ? "duplicate: nothing was stored, because an earlier send stored " + receipt.messageId()
+                : "stored " + receipt.messageId();
+        if (receipt.recallHandle().isPresent() || (receipt.isDuplicate() && receipt.queueOffset() < 0)) {
+            return stored + " as a delayed message"
+                    + receipt.recallHandle()
+                            .map(handle -> "; to cancel it, run 'argosy timer recall " + handle + "'")
+                            .orElse("");
         }
         String queue = receipt.queue().queueId() < 0
                 ? "the queue of its " + (message.priority().isPresent() ? "priority" : "message group")
                 : "queue " + receipt.queue().queueId();
-        return "stored " + receipt.messageId() + " in " + queue
+        return stored + " in " + (level.isPresent() ? "priority level " + level.getAsInt() : queue)
                 + (multiGroup ? " of broker group " + receipt.queue().group() : "") + " at offset "
-                + receipt.queueOffset() + ", by a majority of replicas"
-                + (message.id().isPresent() ? "; if the ID was sent before, this is the earlier message" : "");
+                + receipt.queueOffset() + (receipt.isDuplicate() ? "" : ", by a majority of replicas");
     }
 
     /**
@@ -99,8 +107,8 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
         }
     }
 
-    /** Warns if a priority that was sent exceeds the topic's highest level. */
-    public static void reportCappedPriority(
+    /** Warns if a priority that was sent exceeds the topic's highest level. Returns its level, if that is known. */
+    public static OptionalInt reportCappedPriority(
             RetryingClusterClient client, String topic, int priority, Consumer<String> notes) {
         try {
             int highest = client.requestOnce(asked -> asked.queues(topic)).stream()
@@ -111,8 +119,10 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
                 notes.accept("argosy: priority " + priority + " is delivered at level " + highest
                         + ", the highest level of topic " + topic);
             }
+            return OptionalInt.of(Math.min(priority, highest));
         } catch (ArgosyException e) {
             notes.accept("argosy: cannot check the priority levels of topic " + topic + ": " + e.getMessage());
+            return OptionalInt.empty();
         }
     }
 

@@ -19,6 +19,7 @@ import io.argosy.proto.v1.GroupFailure;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.TagWildcards;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -85,6 +86,9 @@ public final class ConsumerGroupHealthRules {
     private List<HealthIssue> allIssues() {
         List<HealthIssue> issues = new ArrayList<>();
         issueForHealthState().ifPresent(issues::add);
+        itemsOfGroupDescription(DescribeGroupResponse::getExpiredList)
+                .filter(count -> count.getWaiting() > 0)
+                .forEach(count -> issues.add(expiredBacklogIssue(count)));
         stats.backoffByTopic().forEach((topic, backoff) -> issues.add(backoffIssue(topic, backoff)));
         // Also take rejected filters from the consumer group's description, because older brokers omit them from its
         // statistics.
@@ -92,6 +96,16 @@ public final class ConsumerGroupHealthRules {
                         stats.rejectedFilters().stream(),
                         itemsOfGroupDescription(DescribeGroupResponse::getRefusedFiltersList))
                 .map(this::rejectedFilterIssue)
+                .distinct()
+                .forEach(issues::add);
+        Stream.concat(
+                        itemsOfGroupDescription(DescribeGroupResponse::getFiltersList)
+                                .filter(filter -> !filter.getSql())
+                                .map(filter -> wildcardIssue(filter.getTopic(), filter.getExpression())),
+                        itemsOfGroupDescription(DescribeGroupResponse::getAbsentFiltersList)
+                                .filter(filter -> !filter.getSql())
+                                .map(filter -> wildcardIssue(filter.getTopic(), filter.getExpression())))
+                .flatMap(Optional::stream)
                 .distinct()
                 .forEach(issues::add);
         stats.memberConflicts()
@@ -338,6 +352,20 @@ public final class ConsumerGroupHealthRules {
                 issueDetails().put("topic", topic).put("messages", unread.lag()));
     }
 
+    private HealthIssue expiredBacklogIssue(ExpiredCount count) {
+        return issue(
+                HealthIssueKind.EXPIRED_BACKLOG,
+                "The lag on " + count.getTopic() + " includes " + (count.getMoreWaiting() ? "at least " : "")
+                        + formatCount(count.getWaiting(), "expired message") + ", which will not be delivered.",
+                "Expired messages are removed when a consumer reaches them. They are dead-lettered, unless the"
+                        + " consumer group discards them: argosy group alter --if-expired discard "
+                        + quoteTrailingShellArgs(measurements.name()),
+                issueDetails()
+                        .put("topic", count.getTopic())
+                        .put("messages", count.getWaiting())
+                        .put("more", count.getMoreWaiting()));
+    }
+
     private HealthIssue starvedLevelIssue(StarvedLevel starved) {
         return issue(
                 HealthIssueKind.STARVED_LEVEL,
@@ -364,6 +392,17 @@ public final class ConsumerGroupHealthRules {
                         .put("client", filter.getClientId())
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression()));
+    }
+
+    private Optional<HealthIssue> wildcardIssue(String topic, String tagExpression) {
+        return TagWildcards.firstIn(tagExpression)
+                .map(tag -> issue(
+                        HealthIssueKind.WILDCARD_TAG,
+                        "A tag filter of " + topic + " contains " + tag + ", which matches only that exact tag."
+                                + " Messages that match no filter are skipped.",
+                        "For a pattern, use the SQL filter TAGS MATCHES '" + tag
+                                + "'. To receive skipped messages, rewind with 'argosy group seek'.",
+                        issueDetails().put("topic", topic).put("tag", tag)));
     }
 
     private HealthIssue pendingRetriesIssue(RetryBacklog retries) {
@@ -497,8 +536,10 @@ public final class ConsumerGroupHealthRules {
                 deadLetters.kind(),
                 deadLetters.description() + " So far, expiry has dead-lettered " + formatCount(expired, "message")
                         + ".",
-                "Expiry (ttl-expired) is not a consumer error, and a redrive also delivers the stale messages. Add"
-                        + " consumers, raise the time to live, or set --if-expired discard. Other messages may have failed. "
+                "Expiry (ttl-expired) is not a consumer error, and a redrive also delivers the stale messages."
+                        + " A new or rewound consumer group dead-letters the topic's expired history; to avoid that, set"
+                        + " --if-expired discard. If messages keep expiring, add consumers or raise the time to live."
+                        + " Other messages may have failed. "
                         + deadLetters.suggestedFix(),
                 deadLetters.details().put("expired", expired));
     }

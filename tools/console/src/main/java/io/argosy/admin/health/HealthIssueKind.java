@@ -48,6 +48,7 @@ public enum HealthIssueKind {
 
     NOT_KNOWN(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
     PARKED(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyTransactionsParked"),
+    EXPIRED_BACKLOG(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LETTERS_AGAIN(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),
     LETTERS(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),
     FAILURE(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
@@ -56,6 +57,7 @@ public enum HealthIssueKind {
     ABSENT_FILTER(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LEFT_TOPIC(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     STARVED_LEVEL(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    WILDCARD_TAG(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
     DISJOINT_SUBSCRIPTIONS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
     STAYS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     LATE(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),

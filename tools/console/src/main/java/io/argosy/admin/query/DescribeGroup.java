@@ -107,7 +107,9 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     private static final OutputFields<ExpiredCount> EXPIRED_FIELDS = new OutputFields<ExpiredCount>()
             .json("topic", ExpiredCount::getTopic)
             .json("deadLettered", ExpiredCount::getDeadLettered)
-            .json("discarded", ExpiredCount::getDiscarded);
+            .json("discarded", ExpiredCount::getDiscarded)
+            .json("waiting", ExpiredCount::getWaiting)
+            .json("moreWaiting", ExpiredCount::getMoreWaiting);
 
     public record FailureCountRow(GroupFailure failure, String brokerGroup) {}
 
@@ -214,6 +216,8 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                         (sum, more) -> sum.toBuilder()
                                 .setDeadLettered(sum.getDeadLettered() + more.getDeadLettered())
                                 .setDiscarded(sum.getDiscarded() + more.getDiscarded())
+                                .setWaiting(sum.getWaiting() + more.getWaiting())
+                                .setMoreWaiting(sum.getMoreWaiting() || more.getMoreWaiting())
                                 .build());
             }
             return List.copyOf(sums.values());
@@ -241,7 +245,8 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         /** Merges the fields that the health checks need from all broker groups' responses. */
         public DescribeGroupResponse mergedResponse() {
             return DescribeGroupResponse.newBuilder()
-                    .addAllExpired(collectItems(DescribeGroupResponse::getExpiredList))
+                    .addAllExpired(expired())
+                    .addAllFilters(collectItems(DescribeGroupResponse::getFiltersList))
                     .addAllFailing(collectItems(DescribeGroupResponse::getFailingList))
                     .addAllFailures(
                             failures().stream().map(FailureCountRow::failure).toList())

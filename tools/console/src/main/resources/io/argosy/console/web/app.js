@@ -72,7 +72,7 @@ function search() {
     const id = { page: 'messages', name: text }, named = each => ({ ...each, href: link(each.page, each.name) }), isMessageId = /^01[0-9A-F]{32}$/i.test(text);
     found = [...(isMessageId ? [named(id)] : []), ...(response.found || []).map(named), { ...id, href: link('messages', '', { key: text }), key: true }, ...(!isMessageId && /^[0-9A-F]{32,}$/i.test(text) ? [named(id)] : [])];
     foundFor = text;
-    list.replaceChildren(...found.map((f, i) => h('li', { id: 'found-' + i, role: 'option', onmousedown: () => { location.hash = f.href; } }, name(f.name), h('small', {}, f.key ? L('search all topics for this key', '在所有主题中查找这个键') : f.page === 'groups' ? L('consumer group', '消费组') : f.page === 'messages' ? L('message', '消息') : L('topic', '主题')))));
+    list.replaceChildren(...found.map((f, i) => h('li', { id: 'found-' + i, role: 'option', onmousedown: () => { location.hash = f.href; } }, name(f.name), h('small', {}, f.key ? L('search all topics for this key or ID', '在所有主题中查找这个键或 ID') : f.page === 'groups' ? L('consumer group', '消费组') : f.page === 'messages' ? L('message', '消息') : L('topic', '主题')))));
     at = -1;
     list.hidden = false;
     input.setAttribute('aria-expanded', 'true');

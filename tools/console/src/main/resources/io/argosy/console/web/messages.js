@@ -1,7 +1,7 @@
 // The messages page: search by topic, key, time and filter, and the delivery history of one message.
 
 import { chart } from './charts.js';
-import { L, b, breakable, clock, h, localizeTimes, n, name, one, option, parseLocalTime, positional, quoted, s, say, state, table } from './components.js';
+import { L, b, breakable, clock, h, localizeTimes, n, name, now, one, option, parseLocalTime, positional, quoted, s, say, state, table } from './components.js';
 import { actionButton } from './dialog.js';
 import { formatJson } from './json.js';
 import { emptyPage, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
@@ -37,6 +37,14 @@ function searchForm(query, topic) {
 
 const position = m => (m.due ? L(`scheduled for ${clock(Date.parse(m.due), true)}`, `${clock(Date.parse(m.due), true)} 投递`) : m.parked ? L('transaction parked', '事务待决定') : m.waits ? L('open transaction', '事务未结束') : `${m.queueId}/${m.queueOffset}`);
 
+/** Shows a message's priority and expiry below its name. */
+function deliveryNote(m) {
+  const deadline = Date.parse(m.expiresAt);
+  const notes = [m.priority !== undefined && L(`priority ${m.priority}`, `优先级 ${m.priority}`),
+    m.expiresAt && (deadline <= now ? L('expired', '已过期') : L(`expires ${clock(deadline, true)}`, `${clock(deadline, true)} 过期`))].filter(Boolean);
+  return notes.length > 0 && h('small.below', {}, notes.join(' · '));
+}
+
 const hidden = m => L(`not shown: requires permission to ${m.lacks}`, `未显示：缺少权限 ${m.lacks}`);
 
 const body = m => (m.lacks ? hidden(m) : m.body === undefined ? L('binary', '非文本') : m.body.slice(0, 300));
@@ -59,6 +67,7 @@ const partialSearchNote = () => L('The search did not cover the whole log. Narro
 
 routes.messages = (resource, query) => (resource ? historyPage(resource, query.get('topic')) : page('messages', search(query), L('Messages', '消息'), cliArgs(query), a => {
   const topic = a.topic, key = query.get('key'), live = query.get('live'), list = a.messages || [];
+  if (a.foundAsId) return [pageHeader({ title: L('Messages', '消息'), cli: explainArgs(key, topic), sentence: say('A message has the ID {id}.', '有一条消息的 ID 是 {id}。', { id: h('a', { href: link('messages', key, topic ? { topic } : {}) }, h('bdi', {}, key)) }) }), searchForm(query, topic)];
   if (!topic && key) return keySearchPage(a, query);
   if (!topic) return [pageHeader({ title: L('Messages', '消息'), sentence: noTopics(a) })];
   const effectiveQuery = new URLSearchParams(query);
@@ -72,8 +81,8 @@ routes.messages = (resource, query) => (resource ? historyPage(resource, query.g
       more: live ? liveNote() : a.whole ? key && h('a', { href: changed(effectiveQuery, { topic: '', to: '', skip: '' }) }, L('Search all topics', '在所有主题中查找')) : partialSearchNote(),
     }),
     searchForm(effectiveQuery, topic),
-    list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
-      list.map(m => [name(m.keys[0] || m.messageId, messageLink(m)), clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
+    list.length > 0 && h('div.w12', {}, table([{ en: 'Key or ID', zh: '键或 ID', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Queue/offset', zh: '队列/位点', num: true, less: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Body', zh: '内容', long: true }],
+      list.map(m => [[name(m.keys[0] || m.messageId, messageLink(m)), deliveryNote(m)], clock(Date.parse(m.storedAt), true), position(m), m.tag || '', h('code.body', { dir: 'auto' }, body(m))]), L('Messages', '消息'))),
     pager(a, effectiveQuery),
   ];
 }, null, a => searchForm(query, a.topic)));
@@ -117,7 +126,7 @@ function keySearchPage(a, query) {
     }),
     searchForm(query, ''),
     list.length > 0 && h('div.w12', {}, table([{ en: 'Key', zh: '键', wide: true }, { en: 'Topic', zh: '主题', wide: true }, { en: 'Stored', zh: '写入时间', num: true }, { en: 'Tag', zh: '标签', less: true }, { en: 'Status by consumer group', zh: '各消费组的状态', long: true }],
-      list.map(m => [name(key, messageLink(m)), name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '', messageStatus(a, m)]), L('Messages', '消息'))),
+      list.map(m => [[name(key, messageLink(m)), deliveryNote(m)], name(m.topic, link('topics', m.topic)), clock(Date.parse(m.storedAt), true), m.tag || '', messageStatus(a, m)]), L('Messages', '消息'))),
     pager(a, query),
   ];
 }

@@ -224,7 +224,7 @@ function deliverySections({ queues = [], expired = [], memberQueues = [], warnin
     warnings.length > 0 && section(L('Warnings', '警告'), 12, warnings.map(text => h('p', {}, quoted(text)))),
     tableSection(L('Priority levels', '优先级'), [topic, { en: 'Level', zh: '级别', num: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Oldest message', zh: '最早的消息', num: true }, brokerGroup],
       levels.map(q => [q.topic, String(q.queueId), n(q.lag), oldestAge({ lag: q.lag, lagSeconds: q.levelAgeMillis / 1000 }), q.brokerGroup]), L(`Priority factor: ${priorityFactor}`, `优先级因子：${priorityFactor}`)),
-    tableSection(L('Expired messages', '过期消息'), [topic, { en: 'Dead-lettered', zh: '移入死信队列', num: true }, { en: 'Discarded', zh: '已丢弃', num: true }], expired.map(e => [e.topic, n(e.deadLettered), n(e.discarded)])),
+    tableSection(L('Expired messages', '过期消息'), [topic, { en: 'Still in the lag', zh: '仍计入堆积', num: true }, { en: 'Dead-lettered', zh: '移入死信队列', num: true }, { en: 'Discarded', zh: '已丢弃', num: true }], expired.map(e => [e.topic, n(e.waiting) + (e.moreWaiting ? '+' : ''), n(e.deadLettered), n(e.discarded)])),
     tableSection(L('Queue assignments', '队列分配'), [{ en: 'Client', zh: '客户端', wide: true }, topic, brokerGroup, { en: 'Queues', zh: '队列', long: true }], memberQueues.map(m => [name(m.client), m.topic, m.brokerGroup, m.queueIds.join(', ') || noValue()])),
   ];
 }

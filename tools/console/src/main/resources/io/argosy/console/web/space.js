@@ -21,6 +21,6 @@ export const spaceFigures = topic => topic.storedBytes !== undefined && figures(
 
 /** Renders the logs. The list is empty for a user who may not describe the cluster. */
 export const logSection = (logs = []) => logs.length > 0 && section(L('Log space', '日志空间'), 12,
-  table([{ en: 'Broker group', zh: 'Broker 组', wide: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'Free', zh: '剩余', num: true }, { en: 'Limit', zh: '上限', num: true, less: true }, { en: 'Trimmed from', zh: '开始裁剪的大小', num: true, less: true }, { en: 'Reserve pool used', zh: '预留池用量', num: true }, { en: 'Usage', zh: '使用率', less: true }],
+  table([{ en: 'Broker group', zh: 'Broker 组', wide: true }, { en: 'Log size', zh: '日志大小', num: true }, { en: 'Free', zh: '剩余', num: true }, { en: 'Limit', zh: '上限', num: true, less: true }, { en: 'Trimming starts at', zh: '开始裁剪的大小', num: true, less: true }, { en: 'Reserve pool used', zh: '预留池用量', num: true }, { en: 'Usage', zh: '使用率', less: true }],
     logs.map(log => [log.brokerGroup, size(log.logBytes), size(log.freeBytes), size(log.limitBytes), size(log.trimBytes), log.poolBytes ? `${size(log.poolUsedBytes)} / ${size(log.poolBytes)}` : noValue(), bar(Math.min(1, log.logBytes / Math.max(1, log.limitBytes)), size(log.logBytes))]), L('Log space', '日志空间')),
   h('p.small', {}, L('All topics of a broker group share its log. A full log does not delete the unread messages of a protected topic, but its retention period still applies.', '同一 Broker 组的所有主题共用一份日志。日志写满时，不会删除受保护主题的未读消息，但保留时间仍然有效。')));

@@ -147,7 +147,7 @@ final class SendBatch extends PendingSend {
                                 id,
                                 backlog.ref,
                                 new PendingMessageTicket(topicId, baseOffset + i, batchBuilder.dueMillis(i)))
-                        : owner.receipt(id, backlog.ref, baseOffset < 0 ? -1 : baseOffset + i, "", "");
+                        : owner.receipt(id, backlog.ref, baseOffset < 0 ? -1 : baseOffset + i, "", "", false);
                 runListener(backlog.ref, () -> listener.stored(receipt));
             }
         }

@@ -152,7 +152,13 @@ final class OrderedMessage extends PendingSend {
         }
         boolean waits = unbatchedForm.transactional || !entry.getRecallHandle().isEmpty();
         String transactionId = unbatchedForm.transactional ? entry.getTransactionId() : "";
-        onStored(owner, unbatchedForm.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);
+        onStored(
+                owner,
+                unbatchedForm.id,
+                waits ? -1 : entry.getOffset(),
+                entry.getRecallHandle(),
+                transactionId,
+                NamedProducerFields.isDuplicate(entry));
     }
 
     void onStored(
@@ -160,10 +166,12 @@ final class OrderedMessage extends PendingSend {
             MessageId id,
             long queueOffset,
             String recallHandle,
-            String transactionId) {
+            String transactionId,
+            boolean duplicate) {
         SendListener waiting = listener;
         if (waiting != null) {
-            SendReceipt receipt = owner.receipt(id, unbatchedForm.queue, queueOffset, recallHandle, transactionId);
+            SendReceipt receipt =
+                    owner.receipt(id, unbatchedForm.queue, queueOffset, recallHandle, transactionId, duplicate);
             runListener(unbatchedForm.queue, () -> waiting.stored(receipt));
         }
     }

@@ -276,7 +276,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
         @Override
         public void onStored(OrderedMessage send, MessageId id, long queueOffset) {
-            request.finishSend(send, () -> send.onStored(producerCallbacks, id, queueOffset, "", ""));
+            request.finishSend(send, () -> send.onStored(producerCallbacks, id, queueOffset, "", "", false));
         }
 
         @Override

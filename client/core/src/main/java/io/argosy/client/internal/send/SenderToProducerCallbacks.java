@@ -21,7 +21,13 @@ public interface SenderToProducerCallbacks {
      * @param recallHandle the recall handle, or empty if the message is not delayed
      * @param transactionId the transaction ID, or empty if the message is not transactional
      */
-    SendReceipt receipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId);
+    SendReceipt receipt(
+            MessageId id,
+            QueueRef queue,
+            long queueOffset,
+            String recallHandle,
+            String transactionId,
+            boolean duplicate);
 
     /** Creates the receipt of a delayed or transactional message that was sent in the Argosy client's batch format. */
     SendReceipt receipt(MessageId id, QueueRef queue, PendingMessageTicket ticket);
