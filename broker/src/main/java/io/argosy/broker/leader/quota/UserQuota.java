@@ -1,5 +1,9 @@
 package io.argosy.broker.leader.quota;
 
+import java.util.function.IntSupplier;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteEncoder;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.quota.QuotaMeter.Counts;
@@ -15,7 +19,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The quotas of one user, shared by all clients of that user. Thread-safe. */
 public final class UserQuota {
 
-    private final String user;
+    /** The weight of a connection that counts fully. */
+private static final int CONNECTION_WEIGHT = RouteEncoder.JAVA_BROKERS_PER_GROUP;
+
+private final String user;
     private final Map<Quota, Long> limits;
     private final Map<Quota, QuotaTokenBucket> buckets = new EnumMap<>(Quota.class);
     private final Map<Quota, Counts> counts = new EnumMap<>(Quota.class);
@@ -25,6 +32,9 @@ public final class UserQuota {
 
     /** The user's connections to this broker. Guarded by itself. */
     private final Set<ClientConnection> connections = new HashSet<>();
+
+/** The total weight of the connections. Guarded by them. */
+private long connectionsWeight;
 
     private final CreationQuotaCounter topics = new CreationQuotaCounter();
     private final CreationQuotaCounter groups = new CreationQuotaCounter();
@@ -111,22 +121,35 @@ public final class UserQuota {
 
     /** Returns whether the connection is within the quota. Once admitted, it counts until it closes. */
     public boolean admitsConnection(ClientConnection connection) {
+return admitsConnection(connection, () -> 1);
+}
+
+/** Admits the connection of a RocketMQ client. The connections that the routes make it open count as one (ADR 78). */
+public boolean admitsConnection(ClientConnection connection, ClientHeaders headers, RouteSource routes) {
+return admitsConnection(connection, () -> headers.isRocketMqJava() ? RouteEncoder.javaConnectionCount(routes) : 1);
+}
+
+private boolean admitsConnection(ClientConnection connection, IntSupplier connectionsPerClient) {
         Long max = limits.get(Quota.CONNECTIONS);
         if (max == null) {
             return true;
         }
-        synchronized (connections) {
+        int weight;
+synchronized (connections) {
             if (connections.contains(connection)) {
                 return true;
             }
-            if (connections.size() >= max) {
+            weight = CONNECTION_WEIGHT / connectionsPerClient.getAsInt();
+if (connectionsWeight + weight > (double) max * CONNECTION_WEIGHT) {
                 return false;
             }
             connections.add(connection);
+connectionsWeight += weight;
         }
         connection.onClosed(() -> {
             synchronized (connections) {
                 connections.remove(connection);
+connectionsWeight -= weight;
             }
         });
         return true;

@@ -118,7 +118,7 @@ public final class BrokerClientServer implements AutoCloseable {
         telemetry = new TelemetryStreamHandler(
                 new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT, services.groupSettings()),
                 services.clients(),
-                new BrokerSessionAuthorizer(services.authorizer(), services.quotas(), newClients),
+                new BrokerSessionAuthorizer(services.authorizer(), services.quotas(), newClients, services.routes()),
                 services.namespaces(),
                 rejections,
                 scheduler);

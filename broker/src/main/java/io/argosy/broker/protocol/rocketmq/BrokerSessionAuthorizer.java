@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import io.argosy.wire.route.RouteSource;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
@@ -14,7 +15,7 @@ import java.util.Optional;
 
 /** Checks a client session against the user's permissions, client ID limits and connection quota. */
 record BrokerSessionAuthorizer(
-        ClientAuthorizer authorizer, UserQuotaRegistry quotas, ClientIdCountLimiter clientIdLimiter)
+        ClientAuthorizer authorizer, UserQuotaRegistry quotas, ClientIdCountLimiter clientIdLimiter, RouteSource routes)
         implements ClientSessionAuthorizer {
 
     @Override
@@ -44,7 +45,7 @@ record BrokerSessionAuthorizer(
     @Override
     public Optional<Status> connectionAuthorizationError(ClientHeaders headers, ClientConnection connection) {
         return quotas.quotaOf(() -> identify(headers))
-                .filter(quota -> !quota.admitsConnection(connection))
+                .filter(quota -> !quota.admitsConnection(connection, headers, routes))
                 .map(quota -> ErrorStatusMapper.of(quota.reject(Quota.CONNECTIONS)));
     }
 

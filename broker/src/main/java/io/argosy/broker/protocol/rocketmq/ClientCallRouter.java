@@ -88,7 +88,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             clientIdLimiter.register(client, connection);
         }
         Optional<UserQuota> quota = services.quotas().quotaOf(() -> identity);
-        if (quota.isPresent() && !quota.get().admitsConnection(connection)) {
+        if (quota.isPresent() && !quota.get().admitsConnection(connection, call.headers(), services.routes())) {
             BrokerError rejection = quota.get().reject(Quota.CONNECTIONS);
             // Delay the rejection, because some clients retry immediately.
             timers().schedule(

@@ -76,7 +76,7 @@ public final class RouteEncoder {
     private static final int SINGLE_REPLICA_ADDRESS_LIST_VARIANTS = 16;
 
     /** The number of brokers that RocketMQ's Java client gets per broker group. It makes three attempts per send. */
-    private static final int JAVA_BROKERS_PER_GROUP = 3;
+    public static final int JAVA_BROKERS_PER_GROUP = 3;
 
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
@@ -340,7 +340,12 @@ public final class RouteEncoder {
                 .toList();
     }
 
-    private static boolean hasJavaBrokers(BrokerGroup group, GrpcClientType caller) {
+    /** Returns how many connections the routes make RocketMQ's Java client open to the broker group of this broker. */
+public static int javaConnectionCount(RouteSource routes) {
+return routes.localBrokerGroups().stream().anyMatch(group -> hasJavaBrokers(group, GrpcClientType.JAVA)) ? JAVA_BROKERS_PER_GROUP : 1;
+}
+
+private static boolean hasJavaBrokers(BrokerGroup group, GrpcClientType caller) {
         return caller == GrpcClientType.JAVA
                 && distinctByAddress(group.replicas()).size() >= JAVA_BROKERS_PER_GROUP;
     }
