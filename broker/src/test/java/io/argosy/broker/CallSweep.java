@@ -56,6 +56,10 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
     record Exchange(String call, String request, String response) {}
 
     List<Exchange> run(Predicate<String> calls) throws Exception {
+        return run(RpcAuthorizationMatrixTest.services(), calls);
+    }
+
+    List<Exchange> run(List<ServiceDescriptor> services, Predicate<String> calls) throws Exception {
         List<Exchange> exchanges = new ArrayList<>();
         try (RemotingSocket socket =
                 new RemotingSocket(address.port(), user.name(), RpcAuthorizationMatrixTest.SECRET)) {
@@ -71,7 +75,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
                 }
             }
         }
-        for (MethodDescriptor<?, ?> method : RpcAuthorizationMatrixTest.services().stream()
+        for (MethodDescriptor<?, ?> method : services.stream()
                 .map(ServiceDescriptor::getMethods)
                 .flatMap(methods -> methods.stream().sorted(Comparator.comparing(MethodDescriptor::getFullMethodName)))
                 .filter(method -> calls.test(method.getFullMethodName()))

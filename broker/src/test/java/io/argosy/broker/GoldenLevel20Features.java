@@ -17,6 +17,7 @@ record GoldenLevel20Features(GoldenWriter writer, LocalCluster cluster) {
     private static final Listing REMOVED =
             new Listing(new UUID(7, 8), "g0", 3, true, 1, List.of("127.0.0.1:1", "127.0.0.1:2"));
 
+    /** The batch is stored only because it restarts its sequence, which needs level 21. */
     void writeSampleData() throws Exception {
         writer.commit(new PublishRecords(
                 GoldenWriter.now(),
@@ -24,7 +25,8 @@ record GoldenLevel20Features(GoldenWriter writer, LocalCluster cluster) {
                 0,
                 0,
                 20,
-                TestRecordBatch.of("keyless").build().withKeylessMark()));
+                TestRecordBatch.of("keyless").producer(21, 0, 5).build().withKeylessMark(),
+                /* restartsSequence= */ true));
         RaftStatus status = cluster.broker(cluster.awaitLeader()).node().status();
         UUID uuid = status.groupUuid().orElseThrow();
         Listing own = new Listing(uuid, "g1", 1, false, EPOCH, List.of());

@@ -265,7 +265,7 @@ final class KafkaPermissionsTest {
      *
      * @param everything whether lists are null where that asks for all resources
      */
-    private record Target(String topic, Uuid topicId, String group, boolean everything) {
+    record Target(String topic, Uuid topicId, String group, boolean everything) {
         static Target of(String namespace) {
             return new Target(namespace + "%t", Uuid.ZERO_UUID, namespace + "%g", false);
         }

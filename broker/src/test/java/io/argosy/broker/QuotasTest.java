@@ -89,7 +89,11 @@ class QuotasTest {
     }
 
     private static double readMetric(String series) throws Exception {
-        URI metrics = URI.create("http://" + cluster.broker(1).opsAddress() + "/metrics");
+        return readMetric(cluster.broker(1), series);
+    }
+
+    static double readMetric(Broker broker, String series) throws Exception {
+        URI metrics = URI.create("http://" + broker.opsAddress() + "/metrics");
         return HTTP.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
                 .body()
                 .lines()

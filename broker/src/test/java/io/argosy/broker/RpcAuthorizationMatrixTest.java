@@ -487,22 +487,35 @@ class RpcAuthorizationMatrixTest {
     }
 
     @Test
-void threeConnectionsOfRocketMqJavaClientsCountAsOne() throws Exception {
-ClusterSettings.Builder limited = settings().toBuilder();
-limited.getUsersBuilderList().forEach(user -> user.setConnections(1));
-new ClusterSettingsFixture(cluster).replace(limited.build());
-List<ManagedChannel> connections = Stream.generate(() -> PeerEndpoints.channelBuilder(cluster.broker(1).clientAddress().resolve(), 1 << 20).build()).limit(4).toList();
-try {
-assertThat(connections.stream().map(connection -> MessagingServiceGrpc.newBlockingStub(connection)
-.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(TestUser.READER)))
-.queryRoute(QueryRouteRequest.newBuilder().setTopic(TOPIC).build()).getStatus().getCode()))
-.containsExactly(Code.OK, Code.OK, Code.OK, Code.TOO_MANY_REQUESTS);
-} finally {
-connections.forEach(ManagedChannel::shutdownNow);
-}
-}
+    void threeConnectionsOfRocketMqJavaClientsCountAsOne() throws Exception {
+        ClusterSettings.Builder limited = settings().toBuilder();
+        limited.getUsersBuilderList().forEach(user -> user.setConnections(1));
+        assertOk(cluster.admin(1)
+                .replaceSettings(AccessSettings.replaceRequest(limited.build(), 2))
+                .getStatus());
+        cluster.awaitApplied();
+        List<ManagedChannel> connections = Stream.generate(() -> PeerEndpoints.channelBuilder(
+                                cluster.broker(1).clientAddress().resolve(), 1 << 20)
+                        .build())
+                .limit(4)
+                .toList();
+        try {
+            assertThat(connections.stream()
+                            .map(connection -> MessagingServiceGrpc.newBlockingStub(connection)
+                                    .withInterceptors(
+                                            MetadataUtils.newAttachHeadersInterceptor(headers(TestUser.READER)))
+                                    .queryRoute(QueryRouteRequest.newBuilder()
+                                            .setTopic(TOPIC)
+                                            .build())
+                                    .getStatus()
+                                    .getCode()))
+                    .containsExactly(Code.OK, Code.OK, Code.OK, Code.TOO_MANY_REQUESTS);
+        } finally {
+            connections.forEach(ManagedChannel::shutdownNow);
+        }
+    }
 
-/** Through the name server, over TLS, before and after the leader stops. */
+    /** Through the name server, over TLS, before and after the leader stops. */
     @Test
     void unmodifiedRocketMqClientsAuthenticate() throws Exception {
         RocketMqGrpcOrders writer = new RocketMqGrpcOrders(cluster.endpoints(), TestUser.WRITER.name(), SECRET);

@@ -12,6 +12,9 @@ public interface RecordBatchPublisher {
     /** Starts publishing the batches of one request. */
     Writer openWriter(Caller caller);
 
+    /** Returns whether the feature level lets a batch restart the sequence of its producer. */
+    boolean canRestartSequences();
+
     /** @param minOffset the offset of the queue's oldest retained message */
     record Result(RecordBatchOutcome outcome, long minOffset) {}
 
@@ -31,8 +34,9 @@ public interface RecordBatchPublisher {
          * {@link ErrorCode#BAD_REQUEST}.
          *
          * @param batch must not change until {@link #flush} returns
+         * @param restartsSequence whether the batch is stored even if it does not follow its producer's last stored batch
          */
-        void publish(QueueName queue, ByteBuffer batch, Completion<Result> completion);
+        void publish(QueueName queue, ByteBuffer batch, boolean restartsSequence, Completion<Result> completion);
 
         /** Publishes the buffered batches. Must be called after the last batch. */
         void flush();

@@ -221,7 +221,8 @@ public final class LeaderWiring {
                 leadership,
                 () -> state.features().isOn(Feature.CONSUMER_RECORDS),
                 dependencies.executors.workers(),
-                clock);
+                clock,
+                topicAccess.logWrites());
         service.offsetGuard().setReplicator(metadataReplicator);
         noEffectExplainer = new NoEffectCommandExplainer(
                 clients,

@@ -6,6 +6,7 @@ import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -33,7 +34,8 @@ class ConsumeModeTrackerTest implements LeadershipView {
             this,
             () -> featureEnabled,
             Runnable::run,
-            InstantSource.fixed(Instant.EPOCH));
+            InstantSource.fixed(Instant.EPOCH),
+            LogWriteMeter.NONE);
     private final ConsumeModeTracker tracker = new ConsumeModeTracker(replicator, () -> List.of("g"), () -> nowNanos);
 
     @Override

@@ -187,7 +187,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 dependencies.groupTable(),
                 dependencies.topics(),
                 dependencies.proposer(),
-                dependencies.liveness());
+                dependencies.liveness(),
+                dependencies.topicAccess().logWrites());
         this.term = new LeaderSubscriptions(leases, this::onAttemptsExhausted);
         this.deadLetters = new DeadLetterMover(leases, term, dependencies.dlqRetention());
 

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.broker.state.group.ConsumerMetadataTable;
 import java.time.InstantSource;
@@ -32,6 +33,7 @@ public final class ConsumerMetadataReplicator {
     private final BooleanSupplier featureEnabled;
     private final Executor workers;
     private final InstantSource clock;
+    private final LogWriteMeter logWrites;
 
     /** The unreplicated changes of {@link #pendingChangesTerm}, oldest first. */
     private final Map<UUID, UpdateConsumerMetadata.Change> pendingChanges = new LinkedHashMap<>();
@@ -45,7 +47,9 @@ public final class ConsumerMetadataReplicator {
             LeadershipView leadership,
             BooleanSupplier featureEnabled,
             Executor workers,
-            InstantSource clock) {
+            InstantSource clock,
+            LogWriteMeter logWrites) {
+        this.logWrites = logWrites;
         this.records = records;
         this.proposer = proposer;
         this.leadership = leadership;
@@ -90,6 +94,7 @@ public final class ConsumerMetadataReplicator {
                 dropOldChangesOfBusiestUser();
             }
         }
+        logWrites.charge(user, LogWriteMeter.Kind.PROGRESS, LogWriteMeter.ENTRY_BYTES + user.length());
         flush();
     }
 

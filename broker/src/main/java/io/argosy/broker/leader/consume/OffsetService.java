@@ -10,12 +10,14 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -39,6 +41,10 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             return;
         }
         reader.onCommitted(offset);
+        consumeService
+                .loop()
+                .execute(() -> new ProgressLog(consumeService)
+                        .chargeCommit(context, queue.group(), Map.of(target.queue(), new CommittedOffset(offset, ""))));
         long before =
                 consumeService.dependencies().groupTable().pullOffset(queue).orElse(offset);
         if (target.usesRemotingProtocol()) {

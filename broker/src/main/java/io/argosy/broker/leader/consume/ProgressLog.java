@@ -1,6 +1,8 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
@@ -48,6 +50,23 @@ public final class ProgressLog {
     /** Calls the listener once all changes made so far are applied, or have failed. */
     public void onCommit(Consumer<Outcome<?>> listener) {
         service.replicator().onCommit(listener);
+    }
+
+    /** Charges a commit to the caller's quota. */
+    public void chargeCommit(Caller caller, String group, Map<QueueName, CommittedOffset> offsets) {
+        dependencies()
+                .topicAccess()
+                .logWrites()
+                .chargeCommit(caller.identity().user(), group, offsets, this::endOffsetOf);
+    }
+
+    private long endOffsetOf(QueueName queue) {
+        return dependencies()
+                .topics()
+                .topic(queue.topic())
+                .filter(topic -> topic.hasQueue(queue.queueId()))
+                .map(topic -> service.queueMessages().maxOffset(topic.topicId(), queue.queueId()))
+                .orElse(-1L);
     }
 
     /** Runs the action once these offsets and all earlier changes are applied, or fails the request. */

@@ -9,6 +9,7 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.api.ReceiveAndAckApi;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
@@ -39,6 +40,10 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** How long a message stays hidden from consumers while it is being moved to the dead-letter queue. */
     private static final long DLQ_LEASE_MILLIS = 60_000;
+
+    /** A renewal counts against the quota if its lease has more than this time left. */
+    private static final long EARLY_RENEWAL_MILLIS =
+            LeaseRenewalTerms.LEASE_DURATION.toMillis() - LeaseRenewalTerms.INTERVAL.toMillis() / 2;
 
     private static final String LOG_BUSY_TEXT = "the log accepts no entries now";
 
@@ -136,11 +141,19 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         long now = consumeService.nowMillis();
         String holder = consumeService.leaseHolder(context);
         BitSet ended = new BitSet();
+        int earlyCount = 0;
         for (int i = 0; i < handles.size(); i++) {
             Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consumeService.brokerGroup());
+            long untilMillis = handle.map(subscription.subscription.leases.pushLeases::heldUntilMillis)
+                    .orElse(0L);
             if (handle.isEmpty() || !subscription.subscription.leases.pushLeases.renew(handle.get(), holder, now)) {
                 ended.set(i);
+            } else if (untilMillis - now > EARLY_RENEWAL_MILLIS) {
+                earlyCount++;
             }
+        }
+        if (earlyCount > 0) {
+            chargeLeaseChanges(context, subscription, earlyCount, holder);
         }
         subscription.wake();
         respondAfterCommit(ended, completion);
@@ -154,6 +167,18 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     private void respondAfterCommit(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
         afterCommit(invalid.isEmpty() ? respond : () -> afterLeadershipConfirmed(respond, completion), completion);
+    }
+
+    private void chargeLeaseChanges(CallContext context, ActiveSubscription subscription, long count, String texts) {
+        long bytes = LogWriteMeter.ENTRY_BYTES
+                + count * LogWriteMeter.CHANGE_BYTES
+                + subscription.key.group().length()
+                + texts.length();
+        consumeService
+                .dependencies()
+                .topicAccess()
+                .logWrites()
+                .charge(context.identity().user(), LogWriteMeter.Kind.PROGRESS, bytes);
     }
 
     private void withSubscription(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
@@ -228,6 +253,10 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             subscription.wake();
             rejectReceiptHandle(completion);
             return;
+        }
+        // A push consumer's first negative acknowledgement of a delivery is free.
+        if (subscription.subscription.leases.pushLeases.heldUntilMillis(handle.get()) == 0) {
+            chargeLeaseChanges(context, subscription, 1, context.clientId() + change.failureReason());
         }
         ReceiptHandle changed = changeLease(handle.get(), invisibleMillis, change, context, subscription);
         subscription.wake();
@@ -333,6 +362,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
                 afterLeadershipConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
                 return;
             }
+            subscription.setConsumingUser(context.identity().user());
             // Hide the message from other consumers while it moves to the dead-letter queue. Keep its receipt handle,
             // so that the client can retry with that handle after a leader change.
             Lease lease = subscription.subscription.leases.extendLease(

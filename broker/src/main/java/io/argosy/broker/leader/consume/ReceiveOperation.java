@@ -159,6 +159,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void evaluateCacheReport(ActiveSubscription opened) {
+        opened.setConsumingUser(context.identity().user());
         Poll poll = cache.map(report -> opened.subscription.leases.lostDeliveries.onReceive(
                         clientId, report, receiveAttemptKey, consumeService.nowMillis(), this::endPoll))
                 .orElse(Poll.NORMAL);

@@ -29,6 +29,7 @@ import io.argosy.broker.leader.consume.ProgressLog;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
@@ -236,6 +237,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             Optional<String> memberId = group.admitCommit(membership)
                     ? Optional.of(membership.member().memberId())
                     : Optional.empty();
+            progress.chargeCommit(context, name, offsets);
             forwarder()
                     .ifPresentOrElse(
                             hosts -> hosts.commit(
@@ -580,12 +582,16 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             protectUnreadMessages(name);
             progress.onCommit(earlier -> {
                 if (earlier.isDone()) {
+
                     dependencies
                             .proposer()
                             .propose(
                                     command,
                                     Boolean.class,
                                     outcome -> progress.loop().execute(() -> {
+                                        if (outcome.isDone()) {
+                                            chargeMembers(command);
+                                        }
                                         forwarder().ifPresent(hosts -> hosts.sendMembers(name));
                                         listener.accept(outcome instanceof Outcome.Done<Boolean> done && done.result());
                                     }));
@@ -593,6 +599,17 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
                     listener.accept(false);
                 }
             });
+        }
+
+        private void chargeMembers(StoreGeneration command) {
+            List<Member> members = command.generation().members();
+            int bytes = LogWriteMeter.ENTRY_BYTES + command.encode().remaining();
+            for (Member member : members) {
+                dependencies
+                        .topicAccess()
+                        .logWrites()
+                        .charge(member.profile().user(), LogWriteMeter.Kind.GENERATIONS, bytes / members.size());
+            }
         }
 
         @Override

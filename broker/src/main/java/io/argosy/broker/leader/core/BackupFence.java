@@ -128,6 +128,11 @@ public final class BackupFence {
             }
 
             @Override
+            public LogWriteMeter logWrites() {
+                return authorizer.logWrites();
+            }
+
+            @Override
             public Action offsetLookupAction(Caller caller, Resource resource, String name) {
                 return authorizer.offsetLookupAction(caller, resource, name);
             }

@@ -49,6 +49,10 @@ public interface ResourceAuthorizer {
         return Optional.empty();
     }
 
+    default LogWriteMeter logWrites() {
+        return LogWriteMeter.NONE;
+    }
+
     default BrokerError permissionDeniedError(Caller caller, AccessPermission missing) {
         return new BrokerError(FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
     }

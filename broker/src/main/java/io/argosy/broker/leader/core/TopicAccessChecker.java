@@ -129,6 +129,10 @@ public record TopicAccessChecker(
         return authorizer.reserveQueues(identity, topic, queueCount);
     }
 
+    public LogWriteMeter logWrites() {
+        return authorizer.logWrites();
+    }
+
     /** Returns the error for a topic that does not exist. */
     public static BrokerError notFound(String name) {
         return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));

@@ -11,6 +11,7 @@ import static io.argosy.wire.name.DeadLetterProperties.REASON;
 import static io.argosy.wire.name.DeadLetterProperties.REDRIVE_COUNT;
 
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
@@ -290,11 +291,19 @@ public final class DeadLetterMover {
             finishOnLoop(move, "it cannot be read: " + e.getMessage());
             return;
         }
+        int bytes = LogWriteMeter.ENTRY_BYTES
+                + messages.get(0).bytes().remaining()
+                + move.lease.failure().length();
         propose(
                 move,
                 release,
                 ConditionalEnqueueApplier.Outcome.class,
-                outcome -> leases.loop().execute(() -> onMoved(move, outcome)));
+                outcome -> leases.loop().execute(() -> {
+                    if (move.mode == MoveMode.TO_DLQ_WITH_RETRY || move.mode == MoveMode.BY_OPERATOR) {
+                        move.active.chargeConsumingUser(bytes);
+                    }
+                    onMoved(move, outcome);
+                }));
     }
 
     /**

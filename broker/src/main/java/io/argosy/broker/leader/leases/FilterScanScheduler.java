@@ -50,7 +50,11 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     FilterScanScheduler(LeaseContext context, String group, TopicView topic) {
         this.context = context;
         this.loop = context.loop();
-        this.offlineFilters = new OfflineFilterTracker(context, group, topic.topicId());
+        this.offlineFilters = new OfflineFilterTracker(
+                context,
+                group,
+                topic.topicId(),
+                bytes -> subscription.ifPresent(active -> active.chargeConsumingUser(bytes)));
         this.group = group;
         this.topic = topic;
         this.filterCacheExpiryNanos = loop.nanoTime();

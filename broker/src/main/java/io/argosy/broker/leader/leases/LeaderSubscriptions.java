@@ -2,6 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -118,6 +119,14 @@ public final class LeaderSubscriptions {
             this.key = key;
             this.topicName = topicName;
             this.subscription = subscription;
+        }
+
+        public void setConsumingUser(String user) {
+            termState.consumingUser = user;
+        }
+
+        public void chargeConsumingUser(long logBytes) {
+            context.logWrites().charge(termState.consumingUser, LogWriteMeter.Kind.DELIVERY, logBytes);
         }
 
         /** Returns whether this state was discarded, as after a leader change, offset reset or topic deletion. */

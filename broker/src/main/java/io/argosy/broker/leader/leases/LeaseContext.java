@@ -3,6 +3,7 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -29,4 +30,5 @@ public record LeaseContext(
         ConsumerGroupTable groupTable,
         TopicCatalog topics,
         CommandProposer proposer,
-        ClientLiveness liveness) {}
+        ClientLiveness liveness,
+        LogWriteMeter logWrites) {}

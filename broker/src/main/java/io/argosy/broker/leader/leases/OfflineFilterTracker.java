@@ -3,6 +3,7 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 /**
  * Tracks the message filters of one consumer group and topic whose consumers have all disconnected. Such a filter stays
@@ -37,6 +39,7 @@ final class OfflineFilterTracker {
     private final String group;
     private final int topicId;
     private final LeaseContext context;
+    private final LongConsumer chargeLogBytes;
 
     /** As seen by this leader. An entry is removed once it is certain that no client uses the filter. */
     private final Map<MessageFilter, Long> lastUsedMillis = new HashMap<>();
@@ -46,7 +49,8 @@ final class OfflineFilterTracker {
     private long nextTryMillis;
     private long backoffMillis = RETRY_MILLIS;
 
-    OfflineFilterTracker(LeaseContext context, String group, int topicId) {
+    OfflineFilterTracker(LeaseContext context, String group, int topicId, LongConsumer chargeLogBytes) {
+        this.chargeLogBytes = chargeLogBytes;
         this.context = context;
         this.group = group;
         this.topicId = topicId;
@@ -136,7 +140,9 @@ final class OfflineFilterTracker {
             told.forEach((filter, usedMillis) -> news.add(toRetained(filter, usedMillis)));
             expired.forEach(filter -> news.add(toRetained(filter, 0)));
             news.sort(RetainedFilter.BY_EXPRESSION);
-            context.proposer().propose(new StoreConsumerFilters(nowMillis, group, topicId, news), outcome -> {
+            ByteBuffer command = new StoreConsumerFilters(nowMillis, group, topicId, news).encode();
+            chargeLogBytes.accept(command.remaining());
+            context.proposer().propose(command, Object.class, outcome -> {
                 if (outcome.isDone()) {
                     // The filters' times of last use are now replicated, so drop the local copies. Otherwise they would
                     // bring back a filter that an operator removes later.

@@ -78,6 +78,16 @@ public final class PushLeaseAdjuster {
         return true;
     }
 
+    /** Returns when the lease of a message that a push consumer holds ends; 0 if none holds it. */
+    public long heldUntilMillis(ReceiptHandle handle) {
+        return handle.autoRenew() && leases.owns(handle)
+                ? leases.find(handle.queueId(), handle.offset())
+                        .filter(delivery -> !delivery.lease.clientId().isEmpty())
+                        .map(delivery -> delivery.lease.visibleAtMillis())
+                        .orElse(0L)
+                : 0;
+    }
+
     /**
      * Marks messages as received if they were sent to a push consumer so long ago that a lost response would have been
      * noticed. Unlike recently sent messages, they are then not redelivered early if the consumer disconnects. Call

@@ -23,6 +23,9 @@ final class SubscriptionTermState {
     /** Whether the expiry times of inherited leases were adjusted, which must happen only once per term. */
     boolean inheritedLeaseExpiriesAdjusted;
 
+    /** The user of the latest consumer, which pays for dead-letter messages and stored filters. */
+    String consumingUser = "";
+
     SubscriptionTermState(FailingConsumerBackoff backoff) {
         this.backoff = backoff;
     }

@@ -48,6 +48,11 @@ public record RecordBatchProposer(
         return new RequestWriter(caller);
     }
 
+    @Override
+    public boolean canRestartSequences() {
+        return features.isOn(Feature.SEQUENCE_RESTARTS);
+    }
+
     private record Waiter(int queueId, Completion<Result> completion) {}
 
     /** Combines consecutive small batches of one topic into one log entry (ADR 40). */
@@ -88,18 +93,19 @@ public record RecordBatchProposer(
         }
 
         @Override
-        public void publish(QueueName queue, ByteBuffer batch, Completion<Result> completion) {
+        public void publish(
+                QueueName queue, ByteBuffer batch, boolean restartsSequence, Completion<Result> completion) {
             Outcome<TopicView> selected = select(queue.topic());
             if (!(selected instanceof Outcome.Done<TopicView> found)) {
                 selected.failRequest(completion);
             } else if (found.result().hasQueue(queue.queueId())) {
-                add(found.result().topicId(), batch, new Waiter(queue.queueId(), completion));
+                add(found.result().topicId(), batch, restartsSequence, new Waiter(queue.queueId(), completion));
             } else {
                 completion.reject(ErrorCode.TOPIC_NOT_FOUND, "topic " + topicName + " has no queue " + queue.queueId());
             }
         }
 
-        private void add(int topicId, ByteBuffer bytes, Waiter waiter) {
+        private void add(int topicId, ByteBuffer bytes, boolean restartsSequence, Waiter waiter) {
             long decompressedBefore = decompressedBytes();
             RecordBatch batch;
             try {
@@ -112,7 +118,13 @@ public record RecordBatchProposer(
                 batch = batch.withKeylessMark();
             }
             var part = new PublishRecords(
-                    timestampMillis, topicId, waiter.queueId, userHash, randomLongs.getAsLong(), batch);
+                    timestampMillis,
+                    topicId,
+                    waiter.queueId,
+                    userHash,
+                    randomLongs.getAsLong(),
+                    batch,
+                    restartsSequence);
             // Counting the decompressed size also limits the number of records in a combined entry.
             long partBytes = Math.max(part.sizeBytes(), decompressedBytes() - decompressedBefore);
             boolean alone = partBytes > COMBINABLE_BATCH_BYTES_MAX;

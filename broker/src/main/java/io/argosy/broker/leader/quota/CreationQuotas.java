@@ -4,6 +4,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicTable;
@@ -42,6 +43,11 @@ public record CreationQuotas(
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
         return authorizer.allows(caller, action, resource, name);
+    }
+
+    @Override
+    public LogWriteMeter logWrites() {
+        return quotas;
     }
 
     @Override

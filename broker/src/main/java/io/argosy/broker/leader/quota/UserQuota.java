@@ -1,28 +1,33 @@
 package io.argosy.broker.leader.quota;
 
-import java.util.function.IntSupplier;
-import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.route.RouteSource;
-import io.argosy.wire.route.RouteEncoder;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.LogWriteMeter;
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.QuotaMeter.Counts;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.wire.access.Quota;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
 /** The quotas of one user, shared by all clients of that user. Thread-safe. */
 public final class UserQuota {
 
     /** The weight of a connection that counts fully. */
-private static final int CONNECTION_WEIGHT = RouteEncoder.JAVA_BROKERS_PER_GROUP;
+    private static final int CONNECTION_WEIGHT = RouteEncoder.JAVA_BROKERS_PER_GROUP;
 
-private final String user;
+    private final String user;
     private final Map<Quota, Long> limits;
     private final Map<Quota, QuotaTokenBucket> buckets = new EnumMap<>(Quota.class);
     private final Map<Quota, Counts> counts = new EnumMap<>(Quota.class);
@@ -33,8 +38,17 @@ private final String user;
     /** The user's connections to this broker. Guarded by itself. */
     private final Set<ClientConnection> connections = new HashSet<>();
 
-/** The total weight of the connections. Guarded by them. */
-private long connectionsWeight;
+    /** The total weight of the connections. Guarded by them. */
+    private long connectionsWeight;
+
+    /** Empty without a quota on inbound bytes. */
+    private final Map<LogWriteMeter.Kind, LogWriteThrottle> logWrites = new EnumMap<>(LogWriteMeter.Kind.class);
+
+    private final LongAdder inboundBytes = new LongAdder();
+    final CommitCostTracker commits = new CommitCostTracker();
+
+    /** The Kafka connections that have had traffic. */
+    private final Map<TrafficDirection, Set<ClientConnection>> sharingConnections = new ConcurrentHashMap<>();
 
     private final CreationQuotaCounter topics = new CreationQuotaCounter();
     private final CreationQuotaCounter groups = new CreationQuotaCounter();
@@ -50,6 +64,11 @@ private long connectionsWeight;
             counts.put(quota, meter.countsFor(user, quota));
             if (quota.isRate()) {
                 buckets.put(quota, new QuotaTokenBucket(limit, nowNanos));
+            }
+            if (quota == Quota.BYTES_IN) {
+                for (LogWriteMeter.Kind kind : LogWriteMeter.Kind.values()) {
+                    logWrites.put(kind, new LogWriteThrottle(limit, nowNanos));
+                }
             }
         });
     }
@@ -110,6 +129,17 @@ private long connectionsWeight;
     public void charge(TrafficDirection direction, long messages, long bytes, long nowNanos) {
         charge(direction.messageQuota, messages, nowNanos);
         charge(direction.byteQuota, bytes, nowNanos);
+        if (direction == TrafficDirection.IN) {
+            inboundBytes.add(bytes);
+        }
+    }
+
+    void charge(LogWriteMeter.Kind kind, long bytes, long nowNanos) {
+        LogWriteThrottle throttle = logWrites.get(kind);
+        if (throttle != null) {
+            charge(Quota.BYTES_IN, throttle.charge(bytes, nowNanos), nowNanos);
+            inboundBytes.add(bytes);
+        }
     }
 
     private void charge(Quota quota, long amount, long nowNanos) {
@@ -119,37 +149,86 @@ private long connectionsWeight;
         }
     }
 
+    /** Returns the bytes of all sends and other log writes that were charged, including those within the free allowance. */
+    public long inboundBytes() {
+        return inboundBytes.sum();
+    }
+
+    /** Returns the wait for earlier log writes of the kind; empty if there is none. */
+    public Optional<Exhaustion> logWriteDebt(LogWriteMeter.Kind kind, long nowNanos) {
+        return Optional.ofNullable(logWrites.get(kind))
+                .map(throttle -> new Exhaustion(Quota.BYTES_IN, throttle.waitNanos(nowNanos)))
+                .filter(debt -> debt.waitNanos > 0);
+    }
+
+    /**
+     * Runs a request once the user's earlier log writes of the kind are within the quota: at once, or on the timer thread.
+     *
+     * @param onCancel registers the action that drops the request while it waits
+     */
+    public void runWithinQuota(
+            LogWriteMeter.Kind kind, MonotonicScheduler timers, Consumer<Runnable> onCancel, Runnable request) {
+        LogWriteThrottle throttle = logWrites.get(kind);
+        if (throttle != null && throttle.mustWait(timers.nanoTime())) {
+            countThrottled(Quota.BYTES_IN);
+            throttle.enqueue(timers, onCancel, request);
+        } else {
+            request.run();
+        }
+    }
+
+    void onReplaced() {
+        logWrites.values().forEach(LogWriteThrottle::lift);
+    }
+
+    /** Returns how long the traffic takes if the rates are divided equally among the open connections that have asked. */
+    public double nanosAtEqualShare(
+            TrafficDirection direction, ClientConnection connection, long messages, long bytes) {
+        Set<ClientConnection> sharing =
+                sharingConnections.computeIfAbsent(direction, first -> ConcurrentHashMap.newKeySet());
+        if (sharing.add(connection)) {
+            connection.onClosed(() -> sharing.remove(connection));
+        }
+        return sharing.size()
+                * Math.max(nanosOf(direction.messageQuota, messages), nanosOf(direction.byteQuota, bytes));
+    }
+
+    private double nanosOf(Quota rate, long amount) {
+        return limit(rate) == 0 ? 0 : 1e9 * amount / limit(rate);
+    }
+
     /** Returns whether the connection is within the quota. Once admitted, it counts until it closes. */
     public boolean admitsConnection(ClientConnection connection) {
-return admitsConnection(connection, () -> 1);
-}
+        return admitsConnection(connection, () -> 1);
+    }
 
-/** Admits the connection of a RocketMQ client. The connections that the routes make it open count as one (ADR 78). */
-public boolean admitsConnection(ClientConnection connection, ClientHeaders headers, RouteSource routes) {
-return admitsConnection(connection, () -> headers.isRocketMqJava() ? RouteEncoder.javaConnectionCount(routes) : 1);
-}
+    /** Admits the connection of a RocketMQ client. The connections that the routes make it open count as one (ADR 78). */
+    public boolean admitsConnection(ClientConnection connection, ClientHeaders headers, RouteSource routes) {
+        return admitsConnection(
+                connection, () -> headers.isRocketMqJava() ? RouteEncoder.javaConnectionCount(routes) : 1);
+    }
 
-private boolean admitsConnection(ClientConnection connection, IntSupplier connectionsPerClient) {
+    private boolean admitsConnection(ClientConnection connection, IntSupplier connectionsPerClient) {
         Long max = limits.get(Quota.CONNECTIONS);
         if (max == null) {
             return true;
         }
         int weight;
-synchronized (connections) {
+        synchronized (connections) {
             if (connections.contains(connection)) {
                 return true;
             }
             weight = CONNECTION_WEIGHT / connectionsPerClient.getAsInt();
-if (connectionsWeight + weight > (double) max * CONNECTION_WEIGHT) {
+            if (connectionsWeight + weight > (double) max * CONNECTION_WEIGHT) {
                 return false;
             }
             connections.add(connection);
-connectionsWeight += weight;
+            connectionsWeight += weight;
         }
         connection.onClosed(() -> {
             synchronized (connections) {
                 connections.remove(connection);
-connectionsWeight -= weight;
+                connectionsWeight -= weight;
             }
         });
         return true;

@@ -2,7 +2,10 @@ package io.argosy.broker.leader.quota;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
@@ -17,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -26,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * This replica's view of the quotas of all users. Quotas apply only while access control is on, because users are not
  * reliably identified otherwise. Thread-safe.
  */
-public final class UserQuotaRegistry {
+public final class UserQuotaRegistry implements LogWriteMeter {
 
     private static final Logger log = LoggerFactory.getLogger(UserQuotaRegistry.class);
 
@@ -35,7 +39,6 @@ public final class UserQuotaRegistry {
 
     private final QuotaMeter meter;
     private final LongSupplier nanoClock;
-    private Map<String, UserQuota> quotasByUser = Map.of();
 
     /** The quotas that are currently enforced; empty while access control is off. */
     private volatile Map<String, UserQuota> enforcedQuotasByUser = Map.of();
@@ -67,7 +70,7 @@ public final class UserQuotaRegistry {
         for (User user : settings.getUsersList()) {
             Map<Quota, Long> limits = limits(user);
             if (!limits.isEmpty()) {
-                UserQuota before = quotasByUser.get(user.getName());
+                UserQuota before = enforcedQuotasByUser.get(user.getName());
                 after.put(
                         user.getName(),
                         before != null && before.hasSameLimits(limits)
@@ -75,11 +78,18 @@ public final class UserQuotaRegistry {
                                 : new UserQuota(user.getName(), limits, meter, nanoClock.getAsLong()));
             }
         }
-        quotasByUser = Map.copyOf(after);
+        if (settings.getAccess() != AccessMode.ACCESS_MODE_ON) {
+            after.clear();
+        }
+        enforcedQuotasByUser.forEach((user, before) -> {
+            if (after.get(user) != before) {
+                before.onReplaced();
+            }
+        });
         queueCountersByUser
                 .keySet()
                 .retainAll(settings.getUsersList().stream().map(User::getName).collect(Collectors.toSet()));
-        enforcedQuotasByUser = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? quotasByUser : Map.of();
+        enforcedQuotasByUser = Map.copyOf(after);
     }
 
     private static Map<Quota, Long> limits(User user) {
@@ -104,6 +114,31 @@ public final class UserQuotaRegistry {
         return now.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(now.get(identity.get().user()));
+    }
+
+    public Optional<UserQuota> quotaOf(String user) {
+        return Optional.ofNullable(enforcedQuotasByUser.get(user));
+    }
+
+    @Override
+    public void charge(String user, Kind kind, long bytes) {
+        quotaOf(user).ifPresent(quota -> quota.charge(kind, bytes, nanoClock.getAsLong()));
+    }
+
+    @Override
+    public void chargeCommit(
+            String user, String group, Map<QueueName, CommittedOffset> offsets, ToLongFunction<QueueName> endOffsets) {
+        quotaOf(user).filter(quota -> quota.limit(Quota.BYTES_IN) > 0).ifPresent(quota -> {
+            long now = nanoClock.getAsLong();
+            long bytes = 0;
+            for (var each : offsets.entrySet()) {
+                bytes += quota.commits.costOf(
+                        group, each.getKey(), each.getValue(), endOffsets.applyAsLong(each.getKey()), now);
+            }
+            if (bytes > 0) {
+                quota.charge(Kind.PROGRESS, ENTRY_BYTES + group.length() + bytes, now);
+            }
+        });
     }
 
     CreationQuotaCounter queueCounterOf(String user) {

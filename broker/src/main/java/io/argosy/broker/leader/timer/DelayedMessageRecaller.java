@@ -7,6 +7,7 @@ import io.argosy.broker.api.DelayedRecallApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
@@ -39,14 +40,34 @@ public record DelayedMessageRecaller(
                 .ticketNumbering()
                 .fromClientTicket(known.delayedMessageTicket())
                 .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.MISSING_AFTER_RESTORE_TEXT));
+        if (!hasTopic(known)) {
+            // No permission was checked, so nothing may be written. A deposed leader could lack the topic.
+            var unused = proposer.confirmLeadership().whenComplete((index, failure) -> {
+                if (failure != null || hasTopic(known)) {
+                    completion.notLeader();
+                } else {
+                    respond(completion, known, CancelResult.GONE, clock.millis());
+                }
+            });
+            return;
+        }
         CancelPendingMessage command = new CancelPendingMessage(clock.millis(), ticket, known.topicId());
         proposer.propose(command, CancelResult.class, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<CancelResult> done) {
+                if (done.result() != CancelResult.DONE) {
+                    topicAccess
+                            .logWrites()
+                            .charge(caller.identity().user(), LogWriteMeter.Kind.PROGRESS, LogWriteMeter.ENTRY_BYTES);
+                }
                 respond(completion, known, done.result(), clock.millis());
             } else {
                 outcome.failRequest(completion);
             }
         });
+    }
+
+    private boolean hasTopic(RecallHandle handle) {
+        return topicAccess.topics().topicIncludingDeleted(handle.topicId()).isPresent();
     }
 
     private static void respond(

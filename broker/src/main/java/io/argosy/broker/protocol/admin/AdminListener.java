@@ -27,7 +27,6 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /** The gRPC server on the admin port. It also provides the admin service that users call on the client port. */
 public final class AdminListener implements AutoCloseable {
@@ -79,16 +78,16 @@ public final class AdminListener implements AutoCloseable {
         AdminRpcTable rpcTable = new AdminRpcTable(dependencies, leaderAdmin, features, changes, clock);
         ServerServiceDefinition service = rpcTable.service();
         ClientAuthorizer authorizer = dependencies.authorizer();
-        LongSupplier nanoClock = dependencies.leader().timers()::nanoTime;
+
         builder.addService(ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, rpcTable, formatter, adminExecutor, nanoClock),
+                new AuditInterceptor(changes, rpcTable, formatter, adminExecutor, dependencies),
                 new AdminAuthInterceptors.ClusterSecretInterceptor(authorizer)));
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
         userExecutor = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
         ServerServiceDefinition audited = ServerInterceptors.intercept(
-                service, new AuditInterceptor(changes, rpcTable, formatter, userExecutor, nanoClock));
+                service, new AuditInterceptor(changes, rpcTable, formatter, userExecutor, dependencies));
         delegatedAdmin = new DelegatedAdminService(dependencies, audited, leaderAdmin);
         adminServiceForClientPort = ServerInterceptors.intercept(
                 audited,

@@ -1,6 +1,9 @@
 package io.argosy.broker.protocol.admin;
 
 import com.google.protobuf.Message;
+import io.argosy.broker.leader.core.LogWriteMeter;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.protocol.admin.AuditEventFormatter.AuditText;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -19,25 +22,29 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A gRPC interceptor that records an audit event before an admin change is executed, and the outcome afterwards. The
- * replica that first receives a request records it, so forwarded requests are not recorded again.
+ * replica that first receives a request records it, so forwarded requests are not recorded again. That replica also
+ * charges the change to the user's quota.
  */
 final class AuditInterceptor implements ServerInterceptor {
 
     private static final Logger log = LoggerFactory.getLogger(AuditInterceptor.class);
+
+    /** The estimated size of the entries for an event, its command and its outcome. The first two also repeat the request. */
+    private static final int CHANGE_OVERHEAD_BYTES = 256;
 
     private final AuditRecorder auditRecorder;
     private final AuditEventDeduplicator deduplicator = new AuditEventDeduplicator();
     private final AdminRpcTable rpcTable;
     private final AuditEventFormatter formatter;
     private final ServerInterceptor threadPoolInterceptor;
-    private final LongSupplier nanoClock;
+    private final MonotonicScheduler timers;
+    private final UserQuotaRegistry quotas;
 
     /**
      * Creates the interceptor.
@@ -49,12 +56,13 @@ final class AuditInterceptor implements ServerInterceptor {
             AdminRpcTable rpcTable,
             AuditEventFormatter formatter,
             ServerInterceptor threadPoolInterceptor,
-            LongSupplier nanoClock) {
+            AdminDependencies dependencies) {
         this.auditRecorder = auditRecorder;
         this.rpcTable = rpcTable;
         this.formatter = formatter;
         this.threadPoolInterceptor = threadPoolInterceptor;
-        this.nanoClock = nanoClock;
+        this.timers = dependencies.leader().timers();
+        this.quotas = dependencies.quotas().quotas();
     }
 
     @Override
@@ -74,13 +82,15 @@ final class AuditInterceptor implements ServerInterceptor {
 
     private <Q, A> ServerCall.Listener<Q> startAuditedCall(
             AdminCaller operator, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        OutcomeRecordingCall<Q, A> recording = new OutcomeRecordingCall<>(call);
+        OutcomeRecordingCall<Q, A> recording = new OutcomeRecordingCall<>(call, operator.user());
         return new SimpleForwardingServerCallListener<>(threadPoolInterceptor.interceptCall(recording, headers, next)) {
             private @Nullable Q request;
+            private int requestBytes;
 
             @Override
             public void onMessage(Q message) {
                 request = message;
+                requestBytes = ((Message) message).getSerializedSize();
                 super.onMessage(message);
             }
 
@@ -98,9 +108,21 @@ final class AuditInterceptor implements ServerInterceptor {
                 String caller = operator.toProto().toString();
                 AuditedChange running = new AuditedChange(caller, text.get());
                 List<Long> reused =
-                        deduplicator.onChangeStarted(caller, text.get().deduplicationKey(), nanoClock.getAsLong());
+                        deduplicator.onChangeStarted(caller, text.get().deduplicationKey(), timers.nanoTime());
                 recording.eventNumbers.addAll(reused);
-                recordRemainingEventsAndExecute(operator, recording, running, change);
+                Context context = Context.current();
+                Runnable start = () -> {
+                    quotas.charge(operator.user(), LogWriteMeter.Kind.ADMIN, CHANGE_OVERHEAD_BYTES + 2L * requestBytes);
+                    recordRemainingEventsAndExecute(operator, recording, running, change);
+                };
+                quotas.quotaOf(operator.user())
+                        .ifPresentOrElse(
+                                quota -> quota.runWithinQuota(
+                                        LogWriteMeter.Kind.ADMIN,
+                                        timers,
+                                        drop -> context.addListener(cancelled -> drop.run(), Runnable::run),
+                                        start),
+                                start);
             }
         };
     }
@@ -158,13 +180,20 @@ final class AuditInterceptor implements ServerInterceptor {
         private final List<Long> eventNumbers = new CopyOnWriteArrayList<>();
         private AdminStatus status = AdminResponses.OK;
 
-        OutcomeRecordingCall(ServerCall<Q, A> call) {
+        private final String user;
+
+        OutcomeRecordingCall(ServerCall<Q, A> call, String user) {
             super(call);
+            this.user = user;
         }
 
         @Override
         public void sendMessage(A response) {
             status = AuditEventFormatter.outcome((Message) response);
+            if (runningChange.isPresent()) {
+                // The response has the text of the outcome, and grows with the number of changed queues.
+                quotas.charge(user, LogWriteMeter.Kind.ADMIN, ((Message) response).getSerializedSize());
+            }
             super.sendMessage(response);
         }
 
@@ -176,7 +205,7 @@ final class AuditInterceptor implements ServerInterceptor {
             runningChange
                     .filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isRedrive())
                     .ifPresent(change -> deduplicator.allowEventReuse(
-                            change.caller, change.text.deduplicationKey(), eventNumbers, nanoClock.getAsLong()));
+                            change.caller, change.text.deduplicationKey(), eventNumbers, timers.nanoTime()));
             for (long about : eventNumbers) {
                 var unused = auditRecorder
                         .recordOutcome(about, outcome(outcome))

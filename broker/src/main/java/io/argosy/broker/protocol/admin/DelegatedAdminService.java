@@ -52,12 +52,12 @@ record DelegatedAdminService(AdminDependencies dependencies, ServerServiceDefini
                 /* isForwarded= */ false,
                 dependencies.authorizer().table());
         var call = new UnaryCall<>(method);
-        var timeout = dependencies
-                .controls()
-                .timers()
-                .schedule(
-                        PeerAdminClient.TIMEOUT.toNanos(), () -> call.close(Status.DEADLINE_EXCEEDED, new Metadata()));
-        caller.attachTo(Context.ROOT).run(() -> {
+        Context.CancellableContext context = Context.ROOT.withCancellation();
+        var timeout = dependencies.controls().timers().schedule(PeerAdminClient.TIMEOUT.toNanos(), () -> {
+            call.close(Status.DEADLINE_EXCEEDED, new Metadata());
+            context.close();
+        });
+        caller.attachTo(context).run(() -> {
             ServerCall.Listener<Q> listener = handler.startCall(call, new Metadata());
             listener.onMessage(request);
             listener.onHalfClose();

@@ -10,10 +10,15 @@ final class IncomingFrame {
     /** The memory for the call and for the decoded objects of an ordinary request, in addition to the frame. */
     static final int OVERHEAD_BYTES = 4 << 10;
 
+    /** This much of an oversized frame is kept, to build its error response. */
+    private static final int TRUNCATED_BYTES = 1 << 20;
+
     final KafkaHandlerTable.Entry<?, ?> entry;
+    final boolean truncated;
     final MemoryShares memory;
     private final long startNanos;
     private final int size;
+    private final int keptBytes;
     private final ByteBudget budget;
     private Optional<ByteBudget.PendingReservation> waiting = Optional.empty();
     private volatile boolean reserved;
@@ -26,6 +31,8 @@ final class IncomingFrame {
     IncomingFrame(KafkaHandlerTable.Entry<?, ?> entry, int size, MemoryShares memory, long startNanos) {
         this.entry = entry;
         this.size = size;
+        this.truncated = size > KafkaConnection.FRAME_BYTES_MAX;
+        this.keptBytes = truncated ? TRUNCATED_BYTES : size;
         this.memory = memory;
         this.budget = memory.requests();
         this.startNanos = startNanos;
@@ -76,16 +83,18 @@ final class IncomingFrame {
             memoryWaitNanos = nowNanos - waitStartNanos;
         }
         if (bytes == null) {
-            bytes = new byte[size];
+            bytes = new byte[keptBytes];
         }
         int count = Math.min(input.readableBytes(), size - filled);
-        input.readBytes(bytes, filled, count);
+        int position = Math.min(filled, keptBytes);
+        int kept = Math.min(count, keptBytes - position);
+        input.readBytes(bytes, position, kept).skipBytes(count - kept);
         filled += count;
         return filled == size ? bytes : null;
     }
 
     int reservationBytes() {
-        return size + OVERHEAD_BYTES;
+        return keptBytes + OVERHEAD_BYTES;
     }
 
     void release() {

@@ -7,6 +7,7 @@ final class KafkaApi<Q, R> {
     final int versionMax;
     final String name;
     final Class<Q> requestClass;
+    final Class<R> responseClass;
     final WireType request;
     final WireType response;
     private final int flexibleSince;
@@ -18,6 +19,7 @@ final class KafkaApi<Q, R> {
         this.flexibleSince = flexibleSince;
         this.name = request.getNestHost().getSimpleName();
         this.requestClass = request;
+        this.responseClass = response;
         this.request = WireType.of(request);
         this.response = WireType.of(response);
     }

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.kafka;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.protocol.kafka.KafkaRequestReporter.CloseCause;
@@ -231,6 +232,21 @@ final class KafkaCall<R> {
         return quota().map(owner.fetchThrottle::delayNanos).orElse(0L);
     }
 
+    /** Runs the task once the caller's earlier log writes of the kind are within its quota. */
+    void runWithinQuota(LogWriteMeter.Kind kind, Runnable task) {
+        quota().ifPresentOrElse(
+                        quota -> quota.runWithinQuota(kind, protocol.timers, this::onCancel, () -> runOrFail(task)),
+                        task);
+    }
+
+    private void runOrFail(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            fail(e);
+        }
+    }
+
     private Optional<UserQuota> quota() {
         return protocol.users.quotas().quotaOf(context);
     }
@@ -249,10 +265,19 @@ final class KafkaCall<R> {
     /** Encodes the response before it returns. It retains record buffers, so the caller still releases its reference. */
     void respond(R response) {
         if (collector == null) {
-            respondWith(() -> ResponseEncoder.encode(api, version, correlationId, response, allocator()));
+            respondWith(() -> encode(response));
         } else {
             collectedResponse = response;
             endWithoutResponse();
+        }
+    }
+
+    private ByteBuf encode(R response) {
+        try {
+            return ResponseEncoder.encode(api, version, correlationId, response, allocator());
+        } catch (InvalidFrameException e) {
+            return ResponseEncoder.encode(
+                    api, version, correlationId, LimitResponses.replace(response, this, e.reason), allocator());
         }
     }
 
@@ -449,12 +474,6 @@ final class KafkaCall<R> {
             due = List.copyOf(actions);
             actions.clear();
         }
-        for (Runnable action : due) {
-            try {
-                action.run();
-            } catch (RuntimeException e) {
-                fail(e);
-            }
-        }
+        due.forEach(this::runOrFail);
     }
 }

@@ -105,8 +105,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         this.portRejection = portRejection;
         this.login = new KafkaLogin(protocol.users.authorizer(), client, protocol.timers::nanoTime);
         this.producer = new ProducerRegistration(protocol.users.clients());
-        this.produceThrottle = new KafkaThrottle(TrafficDirection.IN, protocol.timers);
-        this.fetchThrottle = new KafkaThrottle(TrafficDirection.OUT, protocol.timers);
+        this.produceThrottle = new KafkaThrottle(TrafficDirection.IN, protocol.timers, client);
+        this.fetchThrottle = new KafkaThrottle(TrafficDirection.OUT, protocol.timers, client);
         this.progressNanos = protocol.timers.nanoTime();
     }
 
@@ -256,10 +256,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         if (incoming == null && largeRequest == null) {
             boolean raw = login.expectsRawToken();
             if (input.readableBytes() >= Integer.BYTES
-                    && !acceptsSize(
-                            input.getInt(input.readerIndex()),
-                            raw ? 0 : FRAME_BYTES_MIN,
-                            LargeProduceRequest.BYTES_MAX)) {
+                    && !acceptsSize(input.getInt(input.readerIndex()), raw ? 0 : FRAME_BYTES_MIN)) {
                 return Step.BLOCKED;
             }
             if (input.readableBytes() < (raw ? Integer.BYTES : PREFIX_BYTES)) {
@@ -310,7 +307,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         return Step.STARTED;
     }
 
-    private boolean acceptsSize(int size, int sizeMin, int sizeMax) {
+    private boolean acceptsSize(int size, int sizeMin) {
+        int sizeMax = LargeProduceRequest.BYTES_MAX;
         if (size < sizeMin || size > sizeMax) {
             reject(
                     CloseCause.INVALID_FRAME,
@@ -325,9 +323,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         KafkaHandlerTable.Entry<?, ?> entry = protocol.handlers.find(key, version);
         if (entry == null) {
             reject(CloseCause.UNSUPPORTED_API, "version " + version + " of API key " + key + " is not supported");
-        } else if ((entry.api() == Produce.API || acceptsSize(input.getInt(input.readerIndex()), 0, FRAME_BYTES_MAX))
-                && mayStart(entry.api())
-                && admitsRequest(entry.api())) {
+        } else if (mayStart(entry.api()) && admitsRequest(entry.api())) {
             MemoryShares memory = login.isPending()
                     ? MemoryShares.beforeLogin()
                     : MemoryShares.of(client, login.identity().user());
@@ -359,26 +355,32 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             rejection = Optional.of(quota.get().reject(Quota.CONNECTIONS).text());
         }
         rejection.ifPresent(reason -> reject(CloseCause.NOT_ADMITTED, reason));
-        return rejection.isEmpty() && (api != Produce.API || produceThrottle.admitsRequest(quota, this::wake));
+        return rejection.isEmpty()
+                && (api != Produce.API
+                        || produceThrottle.admitsRequest(quota, input.getInt(input.readerIndex()), this::wake));
     }
 
-    private <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] bytes) {
+    private <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] bytes, boolean truncated) {
         if (largeRequest != null) {
             return largeRequest.decode(api, bytes);
         }
         if (!login.expectsRawToken()) {
-            return RequestDecoder.decode(api, bytes);
+            return RequestDecoder.decode(api, bytes, truncated);
         }
         Q token = api.requestClass.cast(new SaslAuthenticate.Request(ByteString.copyFrom(bytes)));
-        return new RequestDecoder.Decoded<>(0, 0, "", token, bytes.length, false);
+        return new RequestDecoder.Decoded<>(0, 0, "", token, bytes.length, false, Optional.empty());
     }
 
     private <Q, R> boolean tryStart(KafkaHandlerTable.Entry<Q, R> entry, IncomingFrame frame, byte[] bytes) {
-        RequestDecoder.Decoded<Q> request = decode(entry.api(), bytes);
+        RequestDecoder.Decoded<Q> request = decode(entry.api(), bytes, frame.truncated);
         // A request without records can wait for minutes, so it must not hold the memory that sends need.
         boolean keepsFrame = request.viewsFrame();
         ByteBudget budget = keepsFrame ? frame.memory.requests() : frame.memory.sessions();
-        int extraBytes = Math.max(0, request.heapBytes() - IncomingFrame.OVERHEAD_BYTES);
+        Optional<String> exceededLimit = request.heapBytes() > budget.capacityBytes()
+                ? Optional.of("the decoded request is too large for the broker's heap")
+                : request.exceededLimit();
+        int extraBytes =
+                exceededLimit.isPresent() ? 0 : Math.max(0, request.heapBytes() - IncomingFrame.OVERHEAD_BYTES);
         if (extraBytes > 0
                 && !(keepsFrame ? budget.tryReserveAlreadyReceivedBytes(extraBytes) : budget.tryReserve(extraBytes))) {
             if (!keepsFrame || extraBytes > budget.capacityBytes() / DECODED_MEMORY_DIVISOR) {
@@ -395,7 +397,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
         calls.add(call);
         requestCount.incrementAndGet();
         try {
-            entry.handler().handle(request.body(), call);
+            if (exceededLimit.isEmpty()) {
+                entry.handler().handle(request.body(), call);
+            } else {
+                LimitResponses.reject(request.body(), call, exceededLimit.get());
+            }
         } catch (RuntimeException e) {
             call.fail(e);
         }

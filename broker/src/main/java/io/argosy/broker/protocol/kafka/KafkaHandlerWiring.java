@@ -3,6 +3,7 @@ package io.argosy.broker.protocol.kafka;
 import io.argosy.broker.api.ClusterMetadataApi;
 import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.common.BrokerServices;
 import io.argosy.broker.protocol.common.DelegatedAdmin;
@@ -68,6 +69,10 @@ public final class KafkaHandlerWiring {
         return pool;
     }
 
+    private static <Q, R> KafkaHandler<Q, R> withinQuota(LogWriteMeter.Kind kind, KafkaHandler<Q, R> handler) {
+        return (request, call) -> call.runWithinQuota(kind, () -> handler.handle(request, call));
+    }
+
     static KafkaHandlerTable handlers(
             MessagingApi api,
             ClusterMetadataApi cluster,
@@ -84,13 +89,15 @@ public final class KafkaHandlerWiring {
         handlers.add(DescribeCluster.API, metadata::describeCluster);
         handlers.add(FindCoordinator.API, new FindCoordinatorHandler(cluster));
         var members = new GroupMembershipHandler(api.groups());
-        handlers.add(JoinGroup.API, members::join);
+        handlers.add(JoinGroup.API, withinQuota(LogWriteMeter.Kind.GENERATIONS, members::join));
         handlers.add(SyncGroup.API, members::sync);
         handlers.add(Heartbeat.API, members::heartbeat);
         handlers.add(LeaveGroup.API, members::leave);
         handlers.add(ConsumerGroupHeartbeat.API, ConsumerGroupHeartbeat::reject);
         var groupOffsets = new GroupOffsetHandler(api.groups(), cluster);
-        handlers.add(OffsetCommit.API, PinningHandler.forCommit(cluster, groupOffsets::commit));
+        handlers.add(
+                OffsetCommit.API,
+                PinningHandler.forCommit(cluster, withinQuota(LogWriteMeter.Kind.PROGRESS, groupOffsets::commit)));
         handlers.add(OffsetFetch.API, groupOffsets::fetch);
         var reads = new ReadCall.Services(api.recordReader(), cluster, leadership);
         handlers.add(

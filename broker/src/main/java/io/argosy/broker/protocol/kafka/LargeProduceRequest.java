@@ -10,6 +10,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -211,7 +212,8 @@ final class LargeProduceRequest {
         var data = new Produce.RequestPartition(partition, UnsafeByteOperations.unsafeWrap(batch));
         var request = new Produce.Request(
                 transactionalId, acks, timeoutMillis, List.of(new Produce.RequestTopic(topic, List.of(data))));
-        return new RequestDecoder.Decoded<>(version, correlationId, clientId, api.requestClass.cast(request), 0, true);
+        return new RequestDecoder.Decoded<>(
+                version, correlationId, clientId, api.requestClass.cast(request), 0, true, Optional.empty());
     }
 
     private List<Produce.ResponsePartition> resultsOfTopic() {

@@ -55,6 +55,9 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
     /** A blocked topic can stay so for hours, and the connection's other topics wait with it. */
     private static final long BLOCKED_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
+    /** Records with {@code acks=0} are not retried, so they wait as long as librdkafka would retry other records. */
+    private static final long UNACKNOWLEDGED_WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
     private static final long BLOCKED_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The requests that wait for blocked topics may hold a quarter of the request memory. */
@@ -133,7 +136,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             }
             this.unfinished = new AtomicInteger(partitions.size() + 1);
             this.rejectedTopics = call.connectionState(RejectedTopics.class, RejectedTopics::new);
-            this.arrivalNanos = timers.nanoTime() - call.memoryWaitNanos;
+            this.arrivalNanos = timers.nanoTime() - call.memoryWaitNanos - call.owner.produceThrottle.waitedNanos();
             this.releaseRequest = call.holdRequest();
         }
 
@@ -154,7 +157,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         FindCoordinatorHandler.transactionError(call),
                         "transactions are not supported; remove transactional.id");
             } else if (leadership.view().isLeader()) {
-                throttleMillis = call.charge(TrafficDirection.IN, recordCount, batchBytes);
+                throttleMillis = isAbandoned() ? 0 : call.charge(TrafficDirection.IN, recordCount, batchBytes);
                 pinTopics();
                 if (hasCompressedBatch) {
                     scheduleStep();
@@ -166,6 +169,11 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 partitions.forEach(Partition::notLeader);
             }
             endPublishing();
+        }
+
+        private SequenceGapTracker.Sender sender() {
+            return call.connectionState(
+                    SequenceGapTracker.Sender.class, () -> new SequenceGapTracker.Sender(user, call.clientSoftware()));
         }
 
         private void failAll(KafkaError error, String reason) {
@@ -259,14 +267,18 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             }
             partition.pinError.ifPresent(partition::reject);
             if (!partition.ended.get()) {
-                writer.publish(partition.queue, partition.bytes, partition);
+                writer.publish(partition.queue, partition.bytes, partition.restartsSequence, partition);
             }
             return true;
         }
 
         private boolean mayAwaitBlockedTopic() {
+            long waitNanosMax = request.acks() == 0
+                    ? UNACKNOWLEDGED_WAIT_NANOS_MAX
+                    : Math.min(BLOCKED_WAIT_NANOS_MAX, timeoutNanos() / 2);
             return rejectedTopics.isEmpty()
-                    && timers.nanoTime() - arrivalNanos < Math.min(BLOCKED_WAIT_NANOS_MAX, timeoutNanos() / 2)
+                    && leadership.view().isLeader()
+                    && timers.nanoTime() - arrivalNanos < waitNanosMax
                     && blockedBytes.get()
                             < call.connection().limits().requestBudget().capacityBytes() / BLOCKED_MEMORY_DIVISOR;
         }
@@ -361,6 +373,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             /** Not validated; null if the batch is truncated. */
             private final @Nullable RecordBatch header;
 
+            private final boolean restartsSequence;
             private final AtomicBoolean ended = new AtomicBoolean();
             private Optional<BrokerError> pinError = Optional.empty();
             private KafkaError error = KafkaError.NONE;
@@ -372,6 +385,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                 this.queue = queue;
                 this.bytes = bytes;
                 this.header = RecordBatch.isComplete(bytes) ? RecordBatch.of(bytes) : null;
+                this.restartsSequence =
+                        header != null && header.isIdempotent() && gaps.onArrival(sender(), queue, header);
             }
 
             boolean isIdempotent() {
@@ -388,9 +403,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                         end(KafkaError.NONE, "");
                     }
                     case UNKNOWN_PRODUCER ->
-                        end(
-                                unknownProducerError(),
-                                "the partition does not know the producer, so its sequence must begin at 0");
+                        end(unknownProducerError(), "the partition does not know the producer's earlier batches");
                     case STALE_EPOCH ->
                         end(KafkaError.INVALID_PRODUCER_EPOCH, "the producer has already used a higher epoch");
                     case OUT_OF_SEQUENCE ->
@@ -402,8 +415,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             }
 
             /**
-             * librdkafka recovers only from UNKNOWN_PRODUCER_ID. The Java client recovers from both errors, but after that
-             * one it raises its epoch even while its first batch is still in flight, as it can be during a failover.
+             * The Java client recovers from both errors by itself, but after UNKNOWN_PRODUCER_ID it raises its epoch even
+             * while its first batch is still in flight, as it can be during a failover.
              */
             private KafkaError unknownProducerError() {
                 return call.clientSoftware().equals("apache-kafka-java")
@@ -449,7 +462,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
                     return;
                 }
                 error = header != null && header.isIdempotent()
-                        ? gaps.errorFor(user, call.clientSoftware(), queue, header, result)
+                        ? gaps.errorFor(sender(), queue, header, result, publisher.canRestartSequences())
                         : result;
                 // A disconnect makes a producer with acks=0 refresh its metadata, but loses its requests in flight.
                 if (error != KafkaError.NONE

@@ -11,6 +11,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -23,13 +24,26 @@ final class RequestDecoder {
     /** The estimated heap size of a string, a list or a record, without its content. */
     private static final int OBJECT_BYTES = 40;
 
+    /** A truncated frame is read only while it has room for the next numbers and lengths. */
+    private static final int TRUNCATION_MARGIN_BYTES = 64;
+
+    private static final String SIZE_TEXT = "the request has more than " + KafkaConnection.FRAME_BYTES_MAX + " bytes";
+
     /**
      * A decoded request.
      *
      * @param heapBytes the estimated size of the decoded objects, which can be many times that of the frame
      * @param viewsFrame whether the body keeps the frame in memory
+     * @param exceededLimit if present, the body has only the start of the request, and must not be executed
      */
-    record Decoded<Q>(int version, int correlationId, String clientId, Q body, int heapBytes, boolean viewsFrame) {}
+    record Decoded<Q>(
+            int version,
+            int correlationId,
+            String clientId,
+            Q body,
+            int heapBytes,
+            boolean viewsFrame,
+            Optional<String> exceededLimit) {}
 
     private final byte[] frame;
     private final ByteBuffer in;
@@ -39,7 +53,13 @@ final class RequestDecoder {
     private int heapBytes;
     private boolean viewsFrame;
 
-    private RequestDecoder(byte[] frame) {
+    private final boolean truncated;
+
+    /** Once this is present, nothing more is read, and all further values are empty. */
+    private Optional<String> exceededLimit = Optional.empty();
+
+    private RequestDecoder(byte[] frame, boolean truncated) {
+        this.truncated = truncated;
         this.frame = frame;
         this.in = ByteBuffer.wrap(frame);
     }
@@ -47,11 +67,12 @@ final class RequestDecoder {
     /**
      * Decodes a frame without its size. Like Kafka, it ignores bytes after the last field, which some clients send.
      *
-     * @throws InvalidFrameException if the frame is malformed or exceeds a limit
+     * @param truncated whether these bytes are only the start of an oversized frame
+     * @throws InvalidFrameException if the frame is malformed
      */
-    static <Q> Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] frame) {
+    static <Q> Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] frame, boolean truncated) {
         try {
-            return new RequestDecoder(frame).readRequest(api);
+            return new RequestDecoder(frame, truncated).readRequest(api);
         } catch (BufferUnderflowException e) {
             throw new InvalidFrameException("the request ends before its last field");
         }
@@ -66,7 +87,10 @@ final class RequestDecoder {
         flexible = api.isFlexible(version);
         skipTaggedFields();
         Q body = api.requestClass.cast(requireNonNull(read(api.request, false)));
-        return new Decoded<>(requestedVersion, correlationId, clientId, body, heapBytes, viewsFrame);
+        if (truncated) {
+            stop(SIZE_TEXT);
+        }
+        return new Decoded<>(requestedVersion, correlationId, clientId, body, heapBytes, viewsFrame, exceededLimit);
     }
 
     private @Nullable Object read(WireType type, boolean view) {
@@ -74,6 +98,9 @@ final class RequestDecoder {
             return readStruct(struct);
         }
         countField();
+        if (exceededLimit.isPresent()) {
+            return WireType.absentValue(type, 0);
+        }
         if (type instanceof WireType.Array array) {
             return readArray(array.element());
         }
@@ -105,18 +132,25 @@ final class RequestDecoder {
     }
 
     private @Nullable List<Object> readArray(WireType element) {
-        int length = checkLength(flexible ? readVarint(in) - 1 : in.getInt(), ARRAY_ELEMENTS_MAX);
+        int length = flexible ? readVarint(in) - 1 : in.getInt();
         if (length < 0) {
             return null;
         }
-        countHeap(OBJECT_BYTES + length * (OBJECT_BYTES / 2));
-        List<Object> values = new ArrayList<>(length);
-        for (int i = 0; i < length; i++) {
+        int count = Math.min(truncated ? length : checkLength(length, Integer.MAX_VALUE), ARRAY_ELEMENTS_MAX);
+        List<Object> values = new ArrayList<>(count);
+        countHeap(OBJECT_BYTES + count * (OBJECT_BYTES / 2));
+        for (int i = 0; i < count && exceededLimit.isEmpty(); i++) {
             Object value = read(element, false);
             if (value == null) {
                 throw new InvalidFrameException("an array element must not be null");
             }
-            values.add(value);
+            // An incomplete element may lack its name, unless it is the first.
+            if (exceededLimit.isEmpty() || i == 0) {
+                values.add(value);
+            }
+        }
+        if (length > count) {
+            stop("an array has " + length + " elements; the maximum is " + ARRAY_ELEMENTS_MAX);
         }
         return values;
     }
@@ -136,6 +170,9 @@ final class RequestDecoder {
             return null;
         }
         countHeap(OBJECT_BYTES + (view ? 0 : length));
+        if (exceededLimit.isPresent()) {
+            return ByteString.EMPTY;
+        }
         viewsFrame |= view;
         int start = skip(length);
         return view ? UnsafeByteOperations.unsafeWrap(frame, start, length) : ByteString.copyFrom(frame, start, length);
@@ -143,7 +180,8 @@ final class RequestDecoder {
 
     /** The tagged fields of the supported requests matter only between Kafka's own brokers. */
     private void skipTaggedFields() {
-        for (int left = flexible ? readVarint(in) : 0; left > 0; left--) {
+        int count = flexible && exceededLimit.isEmpty() ? readVarint(in) : 0;
+        for (int i = 0; i < count && exceededLimit.isEmpty(); i++) {
             countField();
             readVarint(in);
             skip(checkLength(readVarint(in), Integer.MAX_VALUE));
@@ -170,26 +208,35 @@ final class RequestDecoder {
     }
 
     private int checkLength(int length, int max) {
+        if (truncated && length > in.remaining() - TRUNCATION_MARGIN_BYTES) {
+            stop(SIZE_TEXT);
+            return 0;
+        }
         if (length > in.remaining()) {
             throw new InvalidFrameException("a length of " + length + " exceeds the rest of the request");
         }
         if (length > max) {
-            throw new InvalidFrameException(
-                    "an array or a string has the length " + length + "; the maximum is " + max);
+            throw new InvalidFrameException("a string has the length " + length + "; the maximum is " + max);
         }
         return length;
     }
 
+    private void stop(String limit) {
+        exceededLimit = exceededLimit.or(() -> Optional.of(limit));
+    }
+
     private void countField() {
         if (++fieldCount > FIELDS_MAX) {
-            throw new InvalidFrameException("the request has more than " + FIELDS_MAX + " fields");
+            stop("the request has more than " + FIELDS_MAX + " fields");
+        } else if (truncated && in.remaining() < TRUNCATION_MARGIN_BYTES) {
+            stop(SIZE_TEXT);
         }
     }
 
     private void countHeap(int bytes) {
         heapBytes += bytes;
         if (heapBytes > HEAP_BYTES_MAX) {
-            throw new InvalidFrameException("the decoded request needs more than " + HEAP_BYTES_MAX + " bytes");
+            stop("the decoded request needs more than " + HEAP_BYTES_MAX + " bytes");
         }
     }
 }

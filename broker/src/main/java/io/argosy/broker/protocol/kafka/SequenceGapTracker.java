@@ -2,7 +2,10 @@ package io.argosy.broker.protocol.kafka;
 
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.state.records.RecordBatch;
+import io.argosy.wire.batch.BytesHash;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -11,7 +14,11 @@ import java.util.Set;
  * twice. Those batches therefore get a temporary error too.
  *
  * <p>Each temporary error hides one sequence error of the next batch. A producer that has given up the rejected batch
- * thus learns of the gap at its next attempt. This class only chooses between errors, never what is stored. Thread-safe.
+ * thus learns of the gap at its next attempt.
+ *
+ * <p>The broker itself causes a gap when it forgets a producer, or is restored to an earlier state. Several clients stop
+ * permanently at such a gap, so the batch gets a temporary error. A client retries its oldest unacknowledged batch first. If
+ * that is the same batch, no earlier one can be lost, and the batch restarts the stored sequence (ADR 81). Thread-safe.
  */
 final class SequenceGapTracker {
     private static final int GAPS_MAX = 1 << 15;
@@ -19,65 +26,87 @@ final class SequenceGapTracker {
     /**
      * Identifies a batch of one producer.
      *
-     * @param nameHash a hash of the user and topic names, which can be very long. A collision only causes one more retry
+     * @param nameHash a hash of the user and topic names, which can be very long
      */
-    private record Position(int nameHash, int queueId, long producerId, short epoch, int sequence) {}
+    private record Position(long nameHash, int queueId, long producerId, short epoch, int sequence) {}
 
     /** The batches that directly follow a temporarily rejected one, oldest first. */
     private final Set<Position> afterGaps = new LinkedHashSet<>();
 
-    /** The batches of librdkafka that have had a temporary error, oldest first. */
-    private final Set<Position> retried = new LinkedHashSet<>();
+    /** One connection, compared by identity. It does not refer to the connection, which it may outlive. */
+    static final class Sender {
+        private final int userHash;
+
+        /** For this client, every sequence error of its oldest batch is fatal. */
+        private final boolean isLibrdkafka;
+
+        Sender(String user, String software) {
+            this.userHash = user.hashCode();
+            this.isLibrdkafka = software.contains("rdkafka") || software.startsWith("confluent-kafka");
+        }
+    }
+
+    private record AwaitedRetry(Sender sender, int sequence) {}
+
+    /** The batches whose retry may restart the sequence, oldest first. The keys have the sequence number 0. */
+    private final Map<Position, AwaitedRetry> awaitedRetries = new LinkedHashMap<>();
+
+    /** Must see the batches of a connection in order. Returns whether this one may restart its producer's sequence. */
+    synchronized boolean onArrival(Sender sender, QueueName queue, RecordBatch batch) {
+        if (awaitedRetries.isEmpty()) {
+            return false;
+        }
+        Position producer = position(sender, queue, batch, 0);
+        AwaitedRetry awaited = awaitedRetries.get(producer);
+        if (awaited == null || (awaited.sender == sender && follows(batch.baseSequence(), awaited.sequence))) {
+            return false;
+        }
+        awaitedRetries.remove(producer);
+        return awaited.sender == sender && awaited.sequence == batch.baseSequence();
+    }
+
+    /** Sequence numbers have 31 bits, and wrap around. */
+    private static boolean follows(int sequence, int earlier) {
+        return ((sequence - earlier) << 1) > 0;
+    }
 
     /** Records the result of an idempotent producer's batch, and returns the error that the client must get. */
     synchronized KafkaError errorFor(
-            String user, String software, QueueName queue, RecordBatch batch, KafkaError error) {
-        if (error == KafkaError.NONE && afterGaps.isEmpty() && retried.isEmpty()) {
+            Sender sender, QueueName queue, RecordBatch batch, KafkaError error, boolean canRestart) {
+        if (error == KafkaError.NONE && afterGaps.isEmpty()) {
             return error;
         }
-        Position own = position(user, queue, batch, 0);
-        boolean followsGap = afterGaps.remove(own);
-        boolean outOfSequence =
-                error == KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER || error == KafkaError.UNKNOWN_PRODUCER_ID;
-        KafkaError reported = followsGap && outOfSequence ? KafkaError.NOT_ENOUGH_REPLICAS : error;
-        boolean librdkafka = software.contains("rdkafka") || software.startsWith("confluent-kafka");
-        if (librdkafka && !followsGap && batch.baseSequence() > 0) {
-            reported = avoidFatalError(reported, retried.contains(own));
+        boolean followsGap = afterGaps.remove(position(sender, queue, batch, batch.baseSequence()));
+        boolean unknown = error == KafkaError.UNKNOWN_PRODUCER_ID;
+        boolean outOfSequence = unknown || error == KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER;
+        boolean awaitsRetry = canRestart && !followsGap && (sender.isLibrdkafka ? outOfSequence : unknown);
+        if (awaitsRetry) {
+            awaitedRetries.put(position(sender, queue, batch, 0), new AwaitedRetry(sender, batch.baseSequence()));
+            limit(awaitedRetries.keySet());
         }
-        boolean temporary = switch (reported) {
-            case NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION -> true;
-            default -> false;
-        };
-        update(afterGaps, position(user, queue, batch, batch.count()), temporary);
-        update(retried, own, temporary && librdkafka);
+        KafkaError reported = awaitsRetry || (followsGap && outOfSequence) ? KafkaError.NOT_ENOUGH_REPLICAS : error;
+        Position next = position(sender, queue, batch, RecordBatch.sequenceAfter(batch.baseSequence(), batch.count()));
+        switch (reported) {
+            case NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, UNKNOWN_TOPIC_OR_PARTITION ->
+                afterGaps.add(next);
+            default -> afterGaps.remove(next);
+        }
+        limit(afterGaps);
         return reported;
     }
 
-    /**
-     * librdkafka restarts its sequence if a first attempt gets UNKNOWN_PRODUCER_ID, but stops permanently if a retry does. So
-     * a deleted topic reports that error at once, before it is created again. A retry gets an error that fails only its batch.
-     */
-    private static KafkaError avoidFatalError(KafkaError error, boolean isRetry) {
-        if (isRetry) {
-            return error == KafkaError.UNKNOWN_PRODUCER_ID ? KafkaError.INVALID_RECORD : error;
-        }
-        return error == KafkaError.UNKNOWN_TOPIC_OR_PARTITION ? KafkaError.UNKNOWN_PRODUCER_ID : error;
-    }
-
-    private static void update(Set<Position> positions, Position position, boolean present) {
-        if (!present) {
-            positions.remove(position);
-        } else if (positions.add(position) && positions.size() > GAPS_MAX) {
+    private static void limit(Set<Position> positions) {
+        if (positions.size() > GAPS_MAX) {
             positions.remove(positions.iterator().next());
         }
     }
 
-    private static Position position(String user, QueueName queue, RecordBatch batch, int skippedRecords) {
+    private static Position position(Sender sender, QueueName queue, RecordBatch batch, int sequence) {
         return new Position(
-                31 * user.hashCode() + queue.topic().hashCode(),
+                31L * sender.userHash + BytesHash.hash(queue.topic(), BytesHash.SEED_LOW),
                 queue.queueId(),
                 batch.producerId(),
                 batch.producerEpoch(),
-                RecordBatch.sequenceAfter(batch.baseSequence(), skippedRecords));
+                sequence);
     }
 }

@@ -110,7 +110,7 @@ sealed interface WireType {
                 wire.view());
     }
 
-    private static @Nullable Object absentValue(WireType type, int number) {
+    static @Nullable Object absentValue(WireType type, int number) {
         if (!(type instanceof Scalar scalar)) {
             return type instanceof Array ? List.of() : null;
         }

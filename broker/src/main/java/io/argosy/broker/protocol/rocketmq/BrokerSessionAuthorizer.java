@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.wire.route.RouteSource;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
@@ -11,6 +10,7 @@ import io.argosy.server.session.ClientSessionAuthorizer;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.route.RouteSource;
 import java.util.Optional;
 
 /** Checks a client session against the user's permissions, client ID limits and connection quota. */

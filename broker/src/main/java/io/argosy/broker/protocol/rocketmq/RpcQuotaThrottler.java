@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.LogWriteMeter.Kind;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies the users' rate quotas to the calls that send or receive messages. A call above the quota is delayed instead
  * of rejected, because some RocketMQ clients do not retry a rejected send. The call is rejected only if the delay would
- * exceed its deadline, or if its user's delayed calls already hold too many bytes.
+ * exceed its deadline, or if its user's delayed calls already hold too many bytes. The other calls wait only for the
+ * user's log writes beyond the quota, and are never rejected.
  */
 public final class RpcQuotaThrottler {
 
@@ -35,6 +38,13 @@ public final class RpcQuotaThrottler {
 
     /** The time reserved before the deadline for processing a delayed call and returning its response. */
     private static final long DEADLINE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** These methods write at most once for each delivered or sent message, so they never wait. */
+    private static final Set<String> FREE_METHODS =
+            Set.of("AckMessage", "EndTransaction", "EndTransactions", "LockQueues");
+
+    /** These methods can cause dead-letter messages. */
+    private static final Set<String> DELIVERY_METHODS = Set.of("ReceiveMessage", "ForwardMessageToDeadLetterQueue");
 
     private final UserQuotaRegistry quotas;
     private final MonotonicScheduler timers;
@@ -59,22 +69,28 @@ public final class RpcQuotaThrottler {
             long waitingBytesMax) {
         RpcQuotaThrottler limited = new RpcQuotaThrottler(quotas, timers, waitingBytesMax);
         Map<String, LeaderOnlyRpcMethod> all = new HashMap<>(calls);
-        all.replaceAll((method, call) -> switch (call.messages()) {
-            case NONE -> call;
-            case IN, OUT ->
-                call.withHandler((context, request, sink) -> limited.throttle(call, context, request, sink));
+        all.replaceAll((method, call) -> {
+            Kind kind = DELIVERY_METHODS.contains(method) ? Kind.DELIVERY : Kind.PROGRESS;
+            return FREE_METHODS.contains(method)
+                    ? call
+                    : call.withHandler(
+                            (context, request, sink) -> limited.throttle(call, kind, context, request, sink));
         });
         return all;
     }
 
-    private void throttle(LeaderOnlyRpcMethod call, CallContext context, ByteString request, ResponseSink sink) {
+    private void throttle(
+            LeaderOnlyRpcMethod call, Kind kind, CallContext context, ByteString request, ResponseSink sink) {
         Optional<UserQuota> quota = quotas.quotaOf(context);
         if (quota.isEmpty()) {
             call.handler().handle(context, request, sink);
         } else if (call.messages() == LeaderOnlyRpcMethod.MessageFlow.IN) {
             throttleSend(quota.get(), call.handler(), context, request, sink);
+        } else if (call.messages() == LeaderOnlyRpcMethod.MessageFlow.OUT) {
+            throttleFetch(quota.get(), kind, call.handler(), context, request, sink);
         } else {
-            throttleFetch(quota.get(), call.handler(), context, request, sink);
+            quota.get()
+                    .runWithinQuota(kind, timers, sink::onCancel, () -> handle(call.handler(), context, request, sink));
         }
     }
 
@@ -102,11 +118,21 @@ public final class RpcQuotaThrottler {
         });
     }
 
+    private Optional<Exhaustion> fetchExhaustion(UserQuota quota, Kind kind) {
+        long nowNanos = timers.nanoTime();
+        return quota.exhaustedQuota(TrafficDirection.OUT, nowNanos).or(() -> quota.logWriteDebt(kind, nowNanos));
+    }
+
     private void throttleFetch(
-            UserQuota quota, LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
+            UserQuota quota,
+            Kind kind,
+            LeaderRpcHandler call,
+            CallContext context,
+            ByteString request,
+            ResponseSink sink) {
         long nowNanos = timers.nanoTime();
         ResponseSink counting = new QuotaChargingSink(sink, quota, timers::nanoTime);
-        Optional<Exhaustion> usedUp = quota.exhaustedQuota(TrafficDirection.OUT, nowNanos);
+        Optional<Exhaustion> usedUp = fetchExhaustion(quota, kind);
         if (usedUp.isEmpty()) {
             call.handle(context, request, counting);
             return;
@@ -117,14 +143,15 @@ public final class RpcQuotaThrottler {
                 context.withWaitTime(context.alreadyWaitedNanos() + timers.nanoTime() - nowNanos),
                 request,
                 counting);
-        fetchLater(quota, usedUp.get(), nowNanos + delayMaxNanos(context, nowNanos), serve, sink);
+        fetchLater(quota, kind, usedUp.get(), nowNanos + delayMaxNanos(context, nowNanos), serve, sink);
     }
 
     /**
      * Delays a receive or pull call until its user's quota is available again; other calls may overtake it. The call is
      * rejected only at its deadline, because a rejected consumer would retry immediately.
      */
-    private void fetchLater(UserQuota quota, Exhaustion usedUp, long endNanos, Runnable serve, ResponseSink sink) {
+    private void fetchLater(
+            UserQuota quota, Kind kind, Exhaustion usedUp, long endNanos, Runnable serve, ResponseSink sink) {
         long leftNanos = endNanos - timers.nanoTime();
         if (leftNanos <= 0) {
             sink.reject(quota.reject(usedUp.quota()));
@@ -132,8 +159,8 @@ public final class RpcQuotaThrottler {
         }
         timers.schedule(Math.min(usedUp.waitNanos(), leftNanos), () -> {
             if (!sink.isCancelled()) {
-                quota.exhaustedQuota(TrafficDirection.OUT, timers.nanoTime())
-                        .ifPresentOrElse(still -> fetchLater(quota, still, endNanos, serve, sink), serve);
+                fetchExhaustion(quota, kind)
+                        .ifPresentOrElse(still -> fetchLater(quota, kind, still, endNanos, serve, sink), serve);
             }
         });
     }

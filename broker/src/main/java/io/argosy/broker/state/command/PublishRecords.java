@@ -13,14 +13,27 @@ import java.util.List;
  *
  * @param userHash see {@link #hashOfUser}
  * @param messageIdSeed a random number from which other protocols derive the message IDs of the records
+ * @param restartsSequence whether the batch is stored even if it does not follow its producer's last stored batch
  */
 public record PublishRecords(
-        long timestampMillis, int topicId, int queueId, long userHash, long messageIdSeed, RecordBatch batch)
+        long timestampMillis,
+        int topicId,
+        int queueId,
+        long userHash,
+        long messageIdSeed,
+        RecordBatch batch,
+        boolean restartsSequence)
         implements Command {
     /** The size of the command without its batch. */
     public static final int OVERHEAD_BYTES = HEADER_BYTES + 24;
 
     private static final byte VERSION = 1;
+    private static final byte VERSION_RESTART = 2;
+
+    public PublishRecords(
+            long timestampMillis, int topicId, int queueId, long userHash, long messageIdSeed, RecordBatch batch) {
+        this(timestampMillis, topicId, queueId, userHash, messageIdSeed, batch, false);
+    }
 
     /** Consumers can read producer IDs, so each user has its own. This hash tells the users apart; it is 0 without one. */
     public static long hashOfUser(String user) {
@@ -52,7 +65,11 @@ public record PublishRecords(
         }
         ByteBuffer payload = ByteBuffer.allocate(sizeBytes);
         for (PublishRecords part : parts) {
-            Command.putHeader(payload, Kind.PUBLISH_RECORDS, VERSION, part.timestampMillis);
+            Command.putHeader(
+                    payload,
+                    Kind.PUBLISH_RECORDS,
+                    part.restartsSequence ? VERSION_RESTART : VERSION,
+                    part.timestampMillis);
             payload.putInt(part.topicId)
                     .putInt(part.queueId)
                     .putLong(part.userHash)
@@ -68,17 +85,19 @@ public record PublishRecords(
      * @throws IllegalArgumentException if the bytes are not a PUBLISH_RECORDS command of a known version
      */
     public static PublishRecords decode(ByteBuffer payload) {
+        boolean restarts = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_RESTART;
         return CommandCodec.decode(
                 payload,
                 Kind.PUBLISH_RECORDS,
-                VERSION,
+                restarts ? VERSION_RESTART : VERSION,
                 (timestampMillis, rest) -> new PublishRecords(
                         timestampMillis,
                         rest.getInt(),
                         rest.getInt(),
                         rest.getLong(),
                         rest.getLong(),
-                        RecordBatch.of(rest)));
+                        RecordBatch.of(rest),
+                        restarts));
     }
 
     /** Decodes all parts of a payload. Fails like {@link #decode}. */

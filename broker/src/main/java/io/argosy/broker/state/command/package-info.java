@@ -256,7 +256,8 @@
  * lastIndex            18          8
  * </pre>
  *
- * PUBLISH_RECORDS ({@link io.argosy.broker.state.command.PublishRecords}), from feature level 19 on:
+ * PUBLISH_RECORDS ({@link io.argosy.broker.state.command.PublishRecords}), from feature level 19 on; a part of version 2
+ * (feature level 21) restarts the sequence of its producer:
  *
  * <pre>
  * topicId              10          4

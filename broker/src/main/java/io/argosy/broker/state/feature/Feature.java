@@ -192,6 +192,8 @@ public enum Feature {
     /** A full table of idempotent producers deletes the rows of the user that has the most. */
     PRODUCER_TABLE_SHARES(20, "per-user shares of the idempotent producer table"),
 
+    /** A Kafka batch can restart the sequence of an idempotent producer. */
+    SEQUENCE_RESTARTS(21, "forgotten Kafka producers continue their sequence"),
     /** A lease stores its push consumer's assignment. Older replicas announce other assignments. */
     LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers");
 

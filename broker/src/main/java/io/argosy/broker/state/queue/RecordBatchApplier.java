@@ -116,7 +116,7 @@ public final class RecordBatchApplier implements CommandApplier {
         }
         var key = new IdempotentProducerTable.Key(
                 topic.topicId(), part.queueId(), nameHash, part.userHash(), batch.producerId());
-        return producers.admit(key, batch, nextOffset, logIndex, nowMillis);
+        return producers.admit(key, batch, part.restartsSequence(), nextOffset, logIndex, nowMillis);
     }
 
     @Override

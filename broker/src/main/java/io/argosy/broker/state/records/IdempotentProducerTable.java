@@ -37,7 +37,7 @@ import java.util.function.BooleanSupplier;
 public final class IdempotentProducerTable {
     public static final int ROWS_MAX = 1_000_000;
 
-    /** Long, because librdkafka stops permanently if the broker has forgotten the producer of a retried batch. */
+    /** A retry that arrives later than this is stored again. */
     public static final Duration RETENTION = Duration.ofDays(7);
 
     /** Clients keep at most this many batches in flight for a queue. */
@@ -229,12 +229,13 @@ public final class IdempotentProducerTable {
     }
 
     /** Decides about a batch. If the result is {@link Status#STORED}, the caller must append it at {@code nextOffset}. */
-    public RecordBatchOutcome admit(Key key, RecordBatch batch, long nextOffset, long logIndex, long nowMillis) {
+    public RecordBatchOutcome admit(
+            Key key, RecordBatch batch, boolean restartsSequence, long nextOffset, long logIndex, long nowMillis) {
         ByteBuffer row = ByteBuffer.wrap(find(key));
         int keptBytes = 0;
         if (!row.hasRemaining() || batch.producerEpoch() > row.getShort(EPOCH_POSITION)) {
             // Storing a later batch first would lose the earlier ones, which could then never be stored.
-            if (batch.baseSequence() != 0) {
+            if (batch.baseSequence() != 0 && !restartsSequence) {
                 return RecordBatchOutcome.rejected(
                         row.hasRemaining() ? Status.OUT_OF_SEQUENCE : Status.UNKNOWN_PRODUCER);
             }
@@ -244,7 +245,10 @@ public final class IdempotentProducerTable {
                 == RecordBatch.sequenceAfter(row.getInt(BATCHES_POSITION), row.getChar(BATCHES_POSITION + 4))) {
             keptBytes = Math.min(row.limit() - BATCHES_POSITION, (BATCHES_MAX - 1) * BATCH_BYTES);
         } else {
-            return findOriginal(row, batch);
+            RecordBatchOutcome original = findOriginal(row, batch);
+            if (original.status() == Status.DUPLICATE || !restartsSequence) {
+                return original;
+            }
         }
         ByteBuffer updated = ByteBuffer.allocate(BATCHES_POSITION + BATCH_BYTES + keptBytes);
         if (row.hasRemaining() && nowMillis - row.getLong(RENEWAL_TIME_POSITION) < RENEWAL_MILLIS) {

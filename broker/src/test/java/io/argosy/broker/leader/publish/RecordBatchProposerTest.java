@@ -263,7 +263,8 @@ class RecordBatchProposerTest extends SendFixture {
         var caller = new CallContext("c", new AuthenticationResult(user, ""), "", "", "", "", "", 0, 0);
         RecordBatchPublisher.Writer writer = publisher.openWriter(caller);
         for (int i = 0; i < batches.length; i++) {
-            writer.publish(new QueueName(topic, i % 3), batches[i].bytes(), BatchWrites.completion(outcomes::add));
+            writer.publish(
+                    new QueueName(topic, i % 3), batches[i].bytes(), false, BatchWrites.completion(outcomes::add));
         }
         writer.flush();
         return writer;

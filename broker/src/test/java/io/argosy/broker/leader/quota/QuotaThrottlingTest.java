@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.LogWriteMeter.Kind;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
@@ -24,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,6 +123,53 @@ class QuotaThrottlingTest {
                 "client", new AuthenticationResult(user, ""), "", "JAVA", "5", "", "", deadlineNanos, 0);
         Objects.requireNonNull(calls.get(method)).handler().handle(context, ONE_MESSAGE, response);
         return response;
+    }
+
+    @Test
+    void writesAboveTheAllowanceDelaySendsAndTheirOwnKindInOrder() {
+        UserQuota quota = quotas.quotaOf("large").orElseThrow();
+        quotas.charge("large", Kind.PROGRESS, 256 << 10);
+        assertThat(quota.logWriteDebt(Kind.PROGRESS, 0)).isEmpty();
+        quotas.charge("large", Kind.PROGRESS, 48 << 10);
+        assertThat(call("SendMessage", "large").text).isEqualTo("waits");
+        List<String> ran = new ArrayList<>();
+        for (String name : List.of("first", "cancelled", "second")) {
+            quota.runWithinQuota(Kind.PROGRESS, timers, name.equals("cancelled") ? Runnable::run : drop -> {}, () -> {
+                ran.add(name);
+                quotas.charge("large", Kind.PROGRESS, 16 << 10);
+            });
+        }
+        quota.runWithinQuota(Kind.ADMIN, timers, drop -> {}, () -> ran.add("admin"));
+        timers.advance(Duration.ofSeconds(3));
+        assertThat(ran).containsExactly("admin", "first");
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(ran).containsExactly("admin", "first", "second");
+    }
+
+    @Test
+    void debtOfSendsDelaysNoCommit() {
+        UserQuota quota = quotas.quotaOf("large").orElseThrow();
+        quota.charge(TrafficDirection.IN, 1, 1 << 20, 0);
+        quota.runWithinQuota(Kind.PROGRESS, timers, drop -> {}, () -> events.add("commit"));
+        assertThat(events).containsExactly("commit");
+    }
+
+    @Test
+    void commitIsFreeIfItPassesANewMessageOrIsPeriodic() {
+        assertThat(LongStream.of(1, 2, 2, 0, 1, 3, 10, 11).mapToObj(offset -> isFreeCommit(offset, "short")))
+                .containsExactly(false, true, false, false, false, true, true, false);
+        timers.advance(Duration.ofSeconds(5));
+        assertThat(List.of(isFreeCommit(10, ""), isFreeCommit(10, ""))).containsExactly(true, false);
+        timers.advance(Duration.ofSeconds(5));
+        assertThat(isFreeCommit(10, "x".repeat(129))).isFalse();
+    }
+
+    private boolean isFreeCommit(long offset, String metadata) {
+        UserQuota quota = quotas.quotaOf("large").orElseThrow();
+        long before = quota.inboundBytes();
+        quotas.chargeCommit(
+                "large", "g", Map.of(new QueueName("t", 0), new CommittedOffset(offset, metadata)), queue -> 10);
+        return quota.inboundBytes() == before;
     }
 
     @Test

@@ -183,10 +183,41 @@ class KafkaCodecTest {
                         .body()
                         .topics())
                 .hasSize(65_536);
-        assertThatThrownBy(() -> decodeHex(Metadata.API, 1, "00010001" + "0000".repeat(65_537)))
-                .hasMessageContaining("the maximum is 65536");
-        assertThatThrownBy(() -> decodeHex(Metadata.API, 9, "ffff7f" + "0000".repeat(400_001)))
-                .hasMessageContaining("more than 400000 fields");
+        assertThat(decodeHex(Metadata.API, 1, "00010001" + "0000".repeat(65_537))
+                        .exceededLimit())
+                .contains("an array has 65537 elements; the maximum is 65536");
+        assertThat(decodeHex(Metadata.API, 9, "ffff7f" + "0000".repeat(400_001)).exceededLimit())
+                .contains("the request has more than 400000 fields");
+    }
+
+    @ParameterizedTest
+    @MethodSource("apis")
+    void everyVersionHasAPermanentErrorThatNamesItsSubjects(KafkaApi<?, Object> api) {
+        ApiMessageType type = ApiMessageType.fromApiKey((short) api.key);
+        var requests = new RandomKafkaMessages(
+                new Random(SEED),
+                (field, kind) -> kind.isArray()
+                        ? (Object) 2
+                        : kind.toString().endsWith("STRING")
+                                ? "subject"
+                                : field.matches("index|partition(_index)?") ? (Object) 7 : null);
+        for (int version = Math.max(api.versionMin, type.lowestSupportedVersion());
+                version <= api.versionMax;
+                version++) {
+            byte[] frame = requests.requestFrame(type, version);
+            Object response = new LimitResponses(version)
+                    .toRequest(api, decode(api, frame).body());
+            assertThat(response.toString())
+                    .contains("INVALID_REQUEST")
+                    .doesNotContainPattern("(\\bname|resourceName|groupId|key)=(null)?[,\\]]")
+                    .doesNotContain("ndex=0");
+            assertThat(encode(api, version, 1, response)).contains("002a");
+            for (int length = 128; length < frame.length; length += 1 + length / 16) {
+                assertThat(RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, length), true)
+                                .exceededLimit())
+                        .isPresent();
+            }
+        }
     }
 
     @Test
@@ -199,7 +230,7 @@ class KafkaCodecTest {
     }
 
     private static <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] frame) {
-        return RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, frame.length));
+        return RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, frame.length), false);
     }
 
     /** Decodes the bytes that follow a null client ID. */
@@ -208,7 +239,8 @@ class KafkaCodecTest {
                 api,
                 HexFormat.of()
                         .parseHex(String.format(Locale.ROOT, "%04x%04x00000001ffff", api.key, version)
-                                + rest.replace(" ", "")));
+                                + rest.replace(" ", "")),
+                false);
     }
 
     private static <R> String encode(KafkaApi<?, R> api, int version, int correlationId, R response) {

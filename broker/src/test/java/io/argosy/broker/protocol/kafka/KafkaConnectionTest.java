@@ -36,6 +36,7 @@ import java.util.function.LongSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -184,7 +185,7 @@ class KafkaConnectionTest {
     @ParameterizedTest
     @CsvSource({
         "064000010000000b, INVALID_FRAME",
-        "010000010001000b, INVALID_FRAME",
+        "064000010001000b, INVALID_FRAME",
         "ffffffff0000000b, INVALID_FRAME",
         "000000090000000b, INVALID_FRAME",
         "00ffffff0000000c, UNSUPPORTED_API",
@@ -215,6 +216,29 @@ class KafkaConnectionTest {
         resetAndAwaitCancel(second);
         assertThat(limits.requestBudget().usedBytes()).isGreaterThan(4 << 20);
         workerTasks.take().run();
+    }
+
+    @Test
+    void oversizedRequestsAndResponsesGetAPermanentErrorOnAnOpenConnection() throws Exception {
+        var longName = new FetchRequestData.FetchTopic().setTopic("x".repeat(32_000));
+        for (var topics : List.of(
+                Collections.nCopies(600, longName), Collections.nCopies(65_537, new FetchRequestData.FetchTopic()))) {
+            FetchResponseData response = client.call(new FetchRequestData().setTopics(topics), 12);
+            assertThat(response.errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
+        }
+        client.send(produce(1), 11);
+        var result =
+                new Produce.ResponsePartition(5, KafkaError.INVALID_RECORD, 0, 0, 0, List.of(), longName.topic(), null);
+        produces.take()
+                .respond(new Produce.Response(
+                        List.of(new Produce.ResponseTopic("t", Collections.nCopies(600, result))), 0, List.of()));
+        assertThat(client.<ProduceResponseData>receive()
+                        .responses()
+                        .iterator()
+                        .next()
+                        .partitionResponses())
+                .hasSize(600)
+                .allMatch(each -> each.index() == 5 && each.errorCode() == Errors.INVALID_REQUEST.code());
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
+import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.AccessMode;
@@ -331,7 +332,7 @@ class KafkaLoginTest {
     @Test
     void manyConnectionsDoNotExceedTheRateQuota() throws Exception {
         List<Client> clients = new ArrayList<>();
-        for (int i = 0; i < 40; i++) {
+        for (int i = 0; i < 80; i++) {
             clients.add(loggedIn());
         }
         settings.getUsersBuilder(0).setMessagesIn(1);
@@ -351,8 +352,8 @@ class KafkaLoginTest {
             }
         }
 
-        // The excess is the burst allowance, a minute of debt and one request.
-        assertThat(records).isBetween(300, 300 + 1 + 60 + 3);
+        // The excess is the burst allowance, ten minutes of debt and one request.
+        assertThat(records).isBetween(300, 300 + 1 + 600 + 3);
     }
 
     @Test
@@ -375,6 +376,30 @@ class KafkaLoginTest {
         applySettings();
         timers.advance(Duration.ofSeconds(1));
         assertThat(first.receive(new ProduceResponseData(), 3).throttleTimeMs()).isZero();
+    }
+
+    @Test
+    void connectionKeepsHalfOfItsShareWhateverOthersOwe() throws Exception {
+        Client client = loggedIn();
+        settings.getUsersBuilder(0).setMessagesIn(6);
+        applySettings();
+        for (int minute = 0; minute < 7; minute++) {
+            users.quotas().quotaOf(USER).orElseThrow().charge(TrafficDirection.IN, 360, 0, timers.nanoTime());
+        }
+        for (int second = 0; second < 10; second++) {
+            client.send(new ProduceRequestData(), 3);
+            assertThat(client.receive(new ProduceResponseData(), 3).throttleTimeMs())
+                    .isEqualTo(1000);
+            timers.advance(Duration.ofSeconds(1));
+        }
+        client.send(ProduceHandlerTest.produce("t", TestRecordBatch.of("x".repeat(40_000))), 3);
+        assertThat(client.channel.outboundMessages())
+                .as("a large request waits above five minutes of debt")
+                .isEmpty();
+        timers.advance(Duration.ofMinutes(2));
+        client.receive();
+        assertThat(served.get(0).owner.produceThrottle.waitedNanos())
+                .isEqualTo(Duration.ofMinutes(2).toNanos());
     }
 
     private Client loggedIn() throws Exception {

@@ -132,7 +132,9 @@ class KafkaOverloadTest extends ProduceFixture {
         fillTopic();
         Client client =
                 new Client().send(one("t").setAcks((short) 0), one("other").setAcks((short) 0));
-        run(Duration.ofSeconds(10));
+        run(Duration.ofSeconds(299));
+        assertThat(leader.queues.appendedCount()).isZero();
+        run(Duration.ofSeconds(1));
         assertThat(leader.queues.appendedCount()).isEqualTo(1);
         leader.gate = Optional::empty;
         client.send(one("t").setAcks((short) 0));

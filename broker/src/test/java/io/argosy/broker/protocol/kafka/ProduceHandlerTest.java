@@ -70,13 +70,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The handlers for producers on a real connection, with the real leader and state layers over a Raft log that fails on demand. */
 class ProduceHandlerTest {
     private static final int VERSION = 11;
+    private static final String RETRY = "NOT_ENOUGH_REPLICAS";
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
@@ -88,8 +91,8 @@ class ProduceHandlerTest {
     private KafkaTestClient client;
 
     @BeforeEach
-    void start() throws Exception {
-        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+    void start(TestInfo test) throws Exception {
+        leader.commit(new RaiseFeatureLevel(1, test.getTags().contains("level-20") ? 20 : Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "t", 8, Duration.ofDays(30)));
         FakeCluster cluster = new FakeCluster();
         KafkaHandlerTable handlers = new KafkaHandlerTable();
@@ -197,39 +200,50 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void expiredProducerGetsAnErrorFromWhichItsClientRecovers() {
-        sendDuring(new ProposeResult.Busy("full"), 0);
+    void expiredProducerContinuesWithItsRetryUnlessItRecoversByItself() {
         send(0);
         leader.nowMillis.addAndGet(Duration.ofDays(8).toMillis());
-        ProduceResponseData response = client.call(produce("t", sequenced(1)), VERSION);
-        assertThat(describe(response)).isEqualTo("UNKNOWN_PRODUCER_ID");
-        assertThat(partitions(response).get(0).logStartOffset()).isZero();
+        assertThat(Stream.of(1, 2, 1, 2, 1).map(this::send))
+                .containsExactly(RETRY, RETRY, "offset 1", "offset 2", "offset 1");
+        leader.nowMillis.addAndGet(Duration.ofDays(8).toMillis());
         identifyAs("apache-kafka-java");
-        assertThat(send(1)).isEqualTo("OUT_OF_ORDER_SEQUENCE_NUMBER");
+        assertThat(Stream.of(3, 3).map(this::send)).containsOnly("OUT_OF_ORDER_SEQUENCE_NUMBER");
     }
 
     @Test
-    void librdkafkaRestartsItsSequenceAsSoonAsItsTopicIsDeleted() {
-        identifyAs("confluent-kafka-python");
+    @Tag("level-20")
+    void noSequenceRestartsWhileOlderReplicasMayRun() {
+        assertThat(Stream.of(5, 5).map(this::send)).containsOnly("UNKNOWN_PRODUCER_ID");
+    }
+
+    @Test
+    void producerContinuesInARecreatedTopic() {
         send(0);
         leader.commit(new DeleteTopic(1, "t"));
-        assertThat(Stream.of(1, 2).map(this::send)).containsOnly("UNKNOWN_PRODUCER_ID");
-        List<ProduceRequestData> restarted = Stream.of(0, 1)
-                .map(sequence -> produce("t", TestRecordBatch.of("a").producer(7, 1, sequence)))
-                .toList();
-        assertThat(restarted.stream().map(this::send)).containsOnly("UNKNOWN_TOPIC_OR_PARTITION");
+        assertThat(Stream.of(1, 2).map(this::send)).containsOnly("UNKNOWN_TOPIC_OR_PARTITION");
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(1)));
-        assertThat(restarted.stream().map(this::send)).containsExactly("offset 0", "offset 1");
+        assertThat(Stream.of(1, 2, 1, 2).map(this::send)).containsExactly(RETRY, RETRY, "offset 0", "offset 1");
     }
 
     @Test
-    void retryOfAForgottenLibrdkafkaProducerFailsOnlyItsBatches() {
-        identifyAs("librdkafka");
-        send(0);
-        leader.nowMillis.addAndGet(Duration.ofDays(8).toMillis());
-        sendDuring(new ProposeResult.Busy("full"), 1);
-        assertThat(Stream.of(2, 1, 2, 3).map(this::send))
-                .containsExactly("NOT_ENOUGH_REPLICAS", "INVALID_RECORD", "INVALID_RECORD", "UNKNOWN_PRODUCER_ID");
+    void librdkafkaContinuesAfterARestoreHasRemovedItsLatestBatches() {
+        identifyAs("confluent-kafka-python");
+        assertThat(Stream.of(0, 9, 10, 9, 10, 9).map(this::send))
+                .containsExactly("offset 0", RETRY, RETRY, "offset 1", "offset 2", "offset 1");
+    }
+
+    @Test
+    void batchDoesNotRestartTheSequenceAheadOfAnEarlierOneThatWentToAnotherLeader() {
+        assertThat(Stream.of(6, 5, 6, 5, 6).map(this::send))
+                .containsExactly(RETRY, RETRY, RETRY, "offset 0", "offset 1");
+    }
+
+    @Test
+    void onlyARetryOnTheSameConnectionRestartsTheSequence() {
+        send(5);
+        client.close();
+        client = new KafkaTestClient(server.getPort());
+        assertThat(Stream.of(5, 5).map(this::send)).containsExactly(RETRY, "offset 0");
     }
 
     @Test

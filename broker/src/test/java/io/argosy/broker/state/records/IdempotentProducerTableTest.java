@@ -36,7 +36,7 @@ class IdempotentProducerTableTest {
                     .putInt(RecordBatch.COUNT_POSITION, count));
             table.deleteOldRows(nowMillis, 1);
             var key = new IdempotentProducerTable.Key(1, 0, 0, user, producer);
-            RecordBatchOutcome outcome = table.admit(key, header, nextOffset, ++logIndex, nowMillis);
+            RecordBatchOutcome outcome = table.admit(key, header, false, nextOffset, ++logIndex, nowMillis);
             nextOffset += outcome.status() == Status.STORED ? count : 0;
             if (table.mustWrite()) {
                 write();

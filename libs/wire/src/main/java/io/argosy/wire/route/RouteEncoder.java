@@ -341,11 +341,13 @@ public final class RouteEncoder {
     }
 
     /** Returns how many connections the routes make RocketMQ's Java client open to the broker group of this broker. */
-public static int javaConnectionCount(RouteSource routes) {
-return routes.localBrokerGroups().stream().anyMatch(group -> hasJavaBrokers(group, GrpcClientType.JAVA)) ? JAVA_BROKERS_PER_GROUP : 1;
-}
+    public static int javaConnectionCount(RouteSource routes) {
+        return routes.localBrokerGroups().stream().anyMatch(group -> hasJavaBrokers(group, GrpcClientType.JAVA))
+                ? JAVA_BROKERS_PER_GROUP
+                : 1;
+    }
 
-private static boolean hasJavaBrokers(BrokerGroup group, GrpcClientType caller) {
+    private static boolean hasJavaBrokers(BrokerGroup group, GrpcClientType caller) {
         return caller == GrpcClientType.JAVA
                 && distinctByAddress(group.replicas()).size() >= JAVA_BROKERS_PER_GROUP;
     }

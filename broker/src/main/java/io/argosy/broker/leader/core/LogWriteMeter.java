@@ -1,0 +1,41 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.state.group.CommittedOffset;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+
+/** Charges a user for the log entries that its requests other than sends cause (ADR 81). Thread-safe. */
+@FunctionalInterface
+public interface LogWriteMeter {
+
+    LogWriteMeter NONE = (user, kind, bytes) -> {};
+
+    /** The estimated size of a small log entry, without names and other texts. */
+    int ENTRY_BYTES = 48;
+
+    /** The estimated size of one offset or lease within an entry. */
+    int CHANGE_BYTES = 16;
+
+    /** A request waits only for earlier writes of its own kind, so that a large write of another kind cannot time it out. */
+    enum Kind {
+        /** Commits, lease changes, recalls and consumer metadata. */
+        PROGRESS,
+        /** The members and assignments of Kafka consumer groups, which delay joins. */
+        GENERATIONS,
+        /** Dead-letter messages and stored filters, which delay receives. */
+        DELIVERY,
+        /** Admin changes and their audit events. */
+        ADMIN
+    }
+
+    void charge(String user, Kind kind, long bytes);
+
+    /**
+     * Charges the offsets of a commit that are not ordinary.
+     *
+     * @param endOffsets returns -1 for a queue that this broker group does not have
+     */
+    default void chargeCommit(
+            String user, String group, Map<QueueName, CommittedOffset> offsets, ToLongFunction<QueueName> endOffsets) {}
+}
