@@ -85,12 +85,15 @@ final class BatchListenerTest extends SimulationFixture {
 
     @Test
     void longPollsOnIdleTopicsDoNotKeepABatchFromFilling() {
-        publish(900);
+        cluster.createTopic("idle", 1);
+        cluster.createTopic("quiet", 1);
         consumer(300, WAIT)
                 .subscribe("idle")
                 .subscribe("quiet")
                 .cache(300, 64 << 20)
                 .build();
+        time.advance(Duration.ofSeconds(1));
+        publish(900);
         time.advance(Duration.ofSeconds(15));
         assertThat(sizes).containsExactly(300, 300, 300);
     }

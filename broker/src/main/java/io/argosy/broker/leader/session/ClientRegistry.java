@@ -466,6 +466,19 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return Optional.of(filters);
     }
 
+    /** Like {@link #filters}, but returns the known filters even if others are unknown. For display only. */
+    public Set<MessageFilter> knownFilters(String group, String topic) {
+        return clients.values().stream()
+                .filter(client -> client.group.equals(group))
+                .flatMap(client ->
+                        client
+                                .subscriptions
+                                .map(list -> list.filters().get(topic))
+                                .flatMap(this::usableFilter)
+                                .stream())
+                .collect(Collectors.toSet());
+    }
+
     @Override
     public boolean mayOmitRecentClients() {
         return nanoClock.getAsLong() - leaderSinceNanos < EXPIRY.toNanos();

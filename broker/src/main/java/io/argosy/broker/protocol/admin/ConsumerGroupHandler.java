@@ -462,7 +462,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
      * remoting (TCP protocol) clients sent when they joined the group, which a new leader learns sooner.
      */
     private Stream<GroupFilter> filtersToDisplay(String group, String topic) {
-        Set<MessageFilter> all = filters(group, topic);
+        Set<MessageFilter> all = dependencies.leader().clients().knownFilters(group, topic);
         return all.isEmpty()
                 ? dependencies.leader().remotingGroups().filters(group, topic).stream()
                         .map(filter -> groupFilter(topic, filter.getText(), filter.getSql()))

@@ -19,7 +19,6 @@ import io.argosy.client.PushConsumer;
 import io.argosy.client.TopicDescription;
 import io.argosy.client.TopicOptions;
 import io.argosy.embedded.DevCluster;
-import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -224,7 +223,6 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
     }
 
     @Test
-    @LongRun // A new leader lists filters only after its grace period.
     void wildcardInATagFilterIsExplained() {
         runOk("produce tagged -m a --tag a.b");
         runOk("message list tagged --tag a.*").assertErrContains("--tag has no wildcards");
