@@ -23,6 +23,9 @@ import java.util.Set;
 final class SequenceGapTracker {
     private static final int GAPS_MAX = 1 << 15;
 
+    /** Longer names are invalid, and hashing one for each of its partitions would take seconds. */
+    private static final int TOPIC_CHARS_MAX = 512;
+
     /**
      * Identifies a batch of one producer.
      *
@@ -102,8 +105,9 @@ final class SequenceGapTracker {
     }
 
     private static Position position(Sender sender, QueueName queue, RecordBatch batch, int sequence) {
+        String topic = queue.topic().length() <= TOPIC_CHARS_MAX ? queue.topic() : "";
         return new Position(
-                31L * sender.userHash + BytesHash.hash(queue.topic(), BytesHash.SEED_LOW),
+                31L * sender.userHash + BytesHash.hash(topic, BytesHash.SEED_LOW),
                 queue.queueId(),
                 batch.producerId(),
                 batch.producerEpoch(),
