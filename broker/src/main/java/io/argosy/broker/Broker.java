@@ -5,6 +5,7 @@ import io.argosy.broker.hosts.MembershipAgent;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClusterSettingsConverter;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -136,7 +137,7 @@ public final class Broker implements AutoCloseable {
                                 context.clock)));
         membership.ifPresent(MembershipAgent::start);
         replica.readiness.addCheck(BACKUP_FENCE_CHECK_NAME, leader.proposer().fence()::closedReason);
-        registerReadiness(replica, listenerWiring, registration.registrar, membership, lifecycle);
+        registerReadiness(replica, leader.leadership(), listenerWiring, registration.registrar, membership, lifecycle);
 
         clientAddress = config.listen().client().withPort(listenerWiring.clientServer.port());
         opsAddress = config.listen().ops().withPort(replica.opsServer.port());
@@ -233,6 +234,7 @@ public final class Broker implements AutoCloseable {
 
     private static void registerReadiness(
             ReplicaWiring replica,
+            LeadershipView leadership,
             BrokerListenerWiring ports,
             NameServerRegistrar registrar,
             Optional<MembershipAgent> membership,
@@ -240,6 +242,7 @@ public final class Broker implements AutoCloseable {
         ReadinessChecks readiness = replica.readiness;
         ReplicaReadiness ready = new ReplicaReadiness(
                 replica.node::status,
+                leadership,
                 id -> isMember(replica.otherGroupRoutes, id),
                 replica.transport::peerRejectionReason,
                 ports.catchUpTracker);

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import java.util.function.Supplier;
  */
 record ReplicaReadiness(
         Supplier<RaftStatus> status,
+        LeadershipView leadership,
         IntPredicate isMember,
         Supplier<Optional<String>> rejectionReason,
         StartupCatchUpTracker catchUpTracker) {
@@ -42,6 +44,10 @@ record ReplicaReadiness(
         if (now.leader().isEmpty()) {
             return Optional.of("no leader is known, term " + now.term()
                     + rejectionReason.get().map(reason -> "; " + reason).orElse(""));
+        }
+        if (now.isLeader() && !leadership.view().isLeader()) {
+            // After a restart, its commit index is still too low to show this, and it would disconnect Kafka clients.
+            return Optional.of("this replica was elected, and is still applying its log");
         }
         return catchUpTracker.describeRemainingCatchUp();
     }

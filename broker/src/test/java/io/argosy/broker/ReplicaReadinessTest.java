@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.leader.core.LeadershipTracker;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -19,8 +20,10 @@ final class ReplicaReadinessTest {
             new AtomicReference<>(status(Optional.empty(), Optional.empty(), 0, 0));
     private final AtomicBoolean isGroupMember = new AtomicBoolean();
     private Optional<String> rejectionReason = Optional.empty();
+    private final LeadershipTracker leadership = new LeadershipTracker(new ReplicaId(1));
     private final ReplicaReadiness readiness = new ReplicaReadiness(
             status::get,
+            leadership,
             id -> isGroupMember.get(),
             () -> rejectionReason,
             new StartupCatchUpTracker(status::get, leader -> CompletableFuture.completedFuture(9L), () -> 0));
@@ -65,6 +68,13 @@ final class ReplicaReadinessTest {
     }
 
     @Test
+    void restartedLeaderIsNotReadyBeforeItServesClients() {
+        status.set(status(Optional.of(new UUID(1, 1)), Optional.of(new ReplicaId(1)), 0, 0));
+
+        assertThat(readiness.notReadyReason()).contains("this replica was elected, and is still applying its log");
+    }
+
+    @Test
     void fullDiskIsReportedButTheReplicaStaysReady() {
         Optional<UUID> group = Optional.of(new UUID(1, 1));
         Optional<ReplicaId> leader = Optional.of(new ReplicaId(2));
@@ -90,7 +100,7 @@ final class ReplicaReadinessTest {
                 group,
                 Optional.empty(),
                 false,
-                RaftRole.FOLLOWER,
+                leader.equals(Optional.of(new ReplicaId(1))) ? RaftRole.LEADER : RaftRole.FOLLOWER,
                 3,
                 leader,
                 Optional.empty(),
