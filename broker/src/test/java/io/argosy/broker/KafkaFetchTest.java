@@ -13,6 +13,10 @@ import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishRecords;
 import io.argosy.broker.state.records.TestRecordBatch;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.BuryMessageRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.testing.LongRun;
@@ -304,6 +308,70 @@ final class KafkaFetchTest {
                         .find(partition.currentLeader().leaderId())
                         .port())
                 .isEqualTo(leader.clientAddress().port());
+    }
+
+    @Test
+    void deadLetterAndRetryTopicsAreInternalButReadableByName() {
+        Broker broker = cluster.broker(1);
+        List.of("%DLQ%own", "%RETRY%own", "shop%own").forEach(name -> createTopic(broker, name));
+        publish(broker, "%DLQ%own", 0, TestRecordBatch.of("a"));
+
+        try (var client = connect(broker);
+                var consumer = newConsumer("%DLQ%own")) {
+            MetadataResponseData metadata = client.call(new MetadataRequestData().setTopics(null), 12);
+            assertThat(metadata.topics().stream()
+                            .filter(topic -> topic.isInternal())
+                            .map(topic -> topic.name()))
+                    .contains("%DLQ%own", "%RETRY%own")
+                    .doesNotContain("shop%own");
+            assertThat(poll(consumer, 1)).hasSize(1);
+        }
+    }
+
+    /** kafka-go sends version 10, and delivers every record from the requested offset on, even from a control batch. */
+    @Test
+    void oldVersionsSkipRedrivenMessagesWithoutARecordAtTheirOffsets() throws Exception {
+        Broker broker = cluster.broker(1);
+        Uuid id = createTopic(broker, "redriven");
+        publish(broker, "redriven", 0, TestRecordBatch.of("a", "b"));
+        var admin = cluster.admin(1);
+        admin.configureGroup(ConfigureGroupRequest.newBuilder()
+                .setName("failing")
+                .setCreate(true)
+                .build());
+        admin.seekGroup(SeekGroupRequest.newBuilder().setGroup("failing").setTopic("redriven").setOffset(0).build());
+        for (int offset = 0; offset < 2; offset++) {
+            admin.buryMessage(BuryMessageRequest.newBuilder()
+                    .setGroup("failing")
+                    .setTopic("redriven")
+                    .setOffset(offset)
+                    .build());
+        }
+        admin.redriveToGroup(
+                RedriveRequest.newBuilder().setGroup("failing").setMax(2).build());
+
+        try (var client = connect(broker)) {
+            assertThat(batches(client.call(fetch("redriven", id, from(0, 0)), 11)))
+                    .containsExactly("[0, 1] next 2", "[2] next 3", "[3] next 4");
+            assertThat(batches(client.call(fetch("redriven", id, from(0, 0)), 10)))
+                    .containsExactly("[0, 1] next 2");
+            assertThat(batches(client.call(fetch("redriven", id, from(0, 2)), 10)))
+                    .containsExactly("[1] next 3", "[1] next 4");
+            publish(broker, "redriven", 0, TestRecordBatch.of("c"));
+            assertThat(batches(client.call(fetch("redriven", id, from(0, 2)), 10)))
+                    .containsExactly("[4] next 5");
+        }
+    }
+
+    private static List<String> batches(FetchResponseData response) {
+        List<String> batches = new ArrayList<>();
+        for (var batch : ((MemoryRecords) partitions(response).get(0).records()).batches()) {
+            batch.ensureValid();
+            List<Long> offsets = new ArrayList<>();
+            batch.forEach(record -> offsets.add(record.offset()));
+            batches.add(offsets + " next " + batch.nextOffset());
+        }
+        return batches;
     }
 
     @Test

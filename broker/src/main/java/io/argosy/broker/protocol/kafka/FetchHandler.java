@@ -32,6 +32,9 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     /** A response may use an eighth of the free response memory. */
     private static final int FREE_MEMORY_DIVISOR = 8;
 
+    /** The reader of kafka-go ignores the control flag, and uses no later version. */
+    private static final int LAST_VERSION_WITH_HIDDEN_MARKERS = 10;
+
     private static final int FIRST_VERSION_WITH_STORAGE_ERROR = 6;
     private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
     private static final int OPEN_SESSION_EPOCH = 0;
@@ -41,6 +44,7 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
 
     private final Fetch.Request request;
     private final long quotaDelayNanos;
+    private final List<QueueRead> queues = new ArrayList<>();
 
     /** The records by position in the list of queues that are read. Guarded by this. */
     private final Map<Integer, ByteBuf> records = new HashMap<>();
@@ -60,7 +64,6 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
             call.respond(new Fetch.Response(0, KafkaError.FETCH_SESSION_ID_NOT_FOUND, 0, List.of(), List.of()));
             return;
         }
-        List<QueueRead> queues = new ArrayList<>();
         for (Fetch.RequestTopic topic : request.topics()) {
             // IDs can be guessed, so that of a hidden topic must get the same error as an unused one.
             Optional<String> name =
@@ -131,11 +134,15 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
         records.put(position, buffer);
         ByteBuffer target = buffer.nioBuffer(0, sizeBytes);
-        for (int i = 0; i < batches.size() && recordCount < recordsMax; i++) {
-            FetchedRecordBatch batch = batches.get(i);
+        List<FetchedRecordBatch> sent = call.version() <= LAST_VERSION_WITH_HIDDEN_MARKERS
+                ? FetchedRecordBatch.hideMarkerRecords(
+                        batches, queues.get(position).offset())
+                : batches;
+        for (int i = 0; i < sent.size() && recordCount < recordsMax; i++) {
+            FetchedRecordBatch batch = sent.get(i);
             batch.writeTo(target);
             buffer.writerIndex(buffer.writerIndex() + batch.sizeBytes());
-            recordCount += batch.endOffset() - batch.baseOffset();
+            recordCount += batch.recordCount();
         }
         recordBytes += buffer.readableBytes();
         return true;

@@ -9,6 +9,7 @@ import io.argosy.broker.api.ClusterMetadataApi.Replicas;
 import io.argosy.broker.api.ClusterMetadataApi.Topic;
 import io.argosy.broker.api.ClusterMetadataApi.TopicQuery;
 import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.ResourceNames;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +74,7 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                                 .orElse(KafkaError.NONE),
                         topic.name().orElse(null),
                         topic.uuid().orElse(NO_TOPIC_ID),
-                        /* isInternal= */ false,
+                        topic.name().filter(MetadataHandler::isInternal).isPresent(),
                         partitions
                                 .computeIfAbsent(topic.host().orElse(cluster.own()), host -> partitions(host, countMax))
                                 .subList(0, topic.queueCount()),
@@ -109,6 +110,11 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                 .mapToObj(index ->
                         new Metadata.ResponsePartition(error, index, leaderId(host), epoch, all, live, offline))
                 .toList();
+    }
+
+    /** Clients leave internal topics out of listings and pattern subscriptions, but read them by name. */
+    private static boolean isInternal(String topic) {
+        return ResourceNames.isDlqTopic(topic) || ResourceNames.isRetryTopic(topic);
     }
 
     private static int leaderId(Replicas host) {

@@ -2,6 +2,7 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.records.RecordBatch;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * A record batch for a Kafka consumer, which receives the {@link #prefix} and then the {@link #rest}.
@@ -12,6 +13,38 @@ import java.nio.ByteBuffer;
 public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer batch) {
     /** With a real epoch, clients would validate their position after a failover, which never truncates a queue. */
     private static final int NO_LEADER_EPOCH = -1;
+
+    /**
+     * Rewrites the batches of one queue for a client that would deliver the records of skip markers (ADR 83). Beside
+     * other batches, markers become gaps. Otherwise, each becomes a batch that looks compacted: its record precedes the
+     * requested offset, so the client discards it, and continues after the batch's last offset.
+     */
+    public static List<FetchedRecordBatch> hideMarkerRecords(List<FetchedRecordBatch> batches, long requestedOffset) {
+        List<FetchedRecordBatch> visible =
+                batches.stream().filter(each -> !each.isMarker()).toList();
+        // The markers are not merged, because Sarama advances by only one offset for each.
+        return visible.isEmpty()
+                ? batches.stream()
+                        .map(marker -> marker.startingAt(requestedOffset - 1))
+                        .toList()
+                : visible;
+    }
+
+    private boolean isMarker() {
+        return (batch.getShort(RecordBatch.ATTRIBUTES_POSITION) & RecordBatch.CONTROL_FLAG) != 0;
+    }
+
+    private FetchedRecordBatch startingAt(long offset) {
+        ByteBuffer copy = ByteBuffer.allocate(sizeBytes())
+                .put(0, batch, 0, sizeBytes())
+                .putInt(RecordBatch.LAST_OFFSET_DELTA_POSITION, Math.toIntExact(endOffset - 1 - offset));
+        copy.putInt(RecordBatch.CHECKSUM_POSITION, RecordBatch.checksumOf(copy));
+        return new FetchedRecordBatch(offset, endOffset, copy);
+    }
+
+    public int recordCount() {
+        return batch.getInt(RecordBatch.COUNT_POSITION);
+    }
 
     public int sizeBytes() {
         return batch.limit();

@@ -22,6 +22,7 @@ public final class RecordBatch {
 
     public static final byte FORMAT = 2;
     public static final int LOG_APPEND_TIME_FLAG = 0x08;
+    public static final int CONTROL_FLAG = 0x20;
     static final int CODEC_MASK = 0x07;
 
     /** The queue index numbers the messages of a log entry with 16 bits. */
