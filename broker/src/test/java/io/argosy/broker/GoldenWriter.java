@@ -161,6 +161,7 @@ final class GoldenWriter {
             new GoldenLevel18Features(writer, cluster).writeSampleData();
             new GoldenLevel19Features(writer, cluster).writeSampleData();
             new GoldenLevel20Features(writer, cluster).writeSampleData();
+            new GoldenLevel21Features(writer).writeSampleData();
             level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {

@@ -90,7 +90,8 @@ final class KafkaGroupFailoverTest {
                             .state()
                             .consumerGroups();
                     assertThat(groups.generation("billing").number()).isEqualTo(generation);
-                    assertThat(groups.group("billing").orElseThrow().queues()).allMatch(queue -> queue.lag() == 0);
+                    assertThat(groups.group("billing").orElseThrow().queues())
+                            .allMatch(queue -> queue.unreadCount() == 0);
                 }
             }
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.protocol.kafka.KafkaTestClient;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
@@ -285,6 +286,36 @@ final class KafkaGroupOperationsTest {
             cluster.broker(1).leader().clients().onActivity("push", ClientKind.PUSH_CONSUMER, "idle");
             assertThat(admin.describeGroup(describe).getHasNonKafkaConsumers()).isTrue();
         }
+    }
+
+    @Test
+    void queueWithoutACommitHasNoLagButStaysProtectedUntilASeek() throws Exception {
+        String name = "dc-1/订单: $#'1'";
+        var admin = cluster.admin(1);
+        var describe = DescribeGroupRequest.newBuilder().setName(name).build();
+        try (KafkaTestClient kafka = connect()) {
+            leave(kafka, name, joinAndSync(kafka, name));
+        }
+        var state = cluster.broker(1).leader().state();
+        var backlogs = new TopicBacklogs(state, group -> !group.equals(name), () -> 0);
+        var topic = state.topics().topic("orders").orElseThrow();
+
+        assertThat(admin.describeGroup(describe).getQueues(0).getNoCommittedOffset())
+                .isTrue();
+        assertThat(admin.describeGroup(describe).getQueues(0).getLag()).isZero();
+        assertThat(backlogs.backlogOf(topic).firstUnreadOffsets()).containsEntry(0, 0L);
+
+        var sought = admin.seekGroup(SeekGroupRequest.newBuilder()
+                .setGroup(name)
+                .setTopic("orders")
+                .setOffset(2)
+                .build());
+
+        assertThat(sought.getQueues(0).getSkipped()).isEqualTo(2);
+        assertThat(admin.describeGroup(describe).getQueues(0).getLag()).isEqualTo(1);
+        assertThat(backlogs.backlogOf(topic).firstUnreadOffsets()).containsEntry(0, 2L);
+        assertOk(admin.deleteGroup(DeleteGroupRequest.newBuilder().setName(name).build())
+                .getStatus());
     }
 
     @Test

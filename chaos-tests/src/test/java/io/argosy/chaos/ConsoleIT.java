@@ -27,6 +27,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -173,6 +176,35 @@ class ConsoleIT {
         browser.await("document.querySelector('main').textContent.includes('-reads')");
 
         assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    @LongRun
+    void kafkaConsumerGroupShowsItsProtocolAndOffsets() throws Exception {
+        String group = "dc/api/orders #1?+%2F" + XSS_PAYLOAD;
+        String servers = KafkaTopics.bootstrapServers(cluster);
+        KafkaTopics.create(servers, "visits-page", 2);
+        for (String value : List.of("a", "b", "c")) {
+            KafkaTopics.send(servers, "visits-page", value);
+        }
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers))) {
+            admin.alterConsumerGroupOffsets(
+                            group, Map.of(new TopicPartition("visits-page", 0), new OffsetAndMetadata(1)))
+                    .all()
+                    .get();
+        }
+
+        String page =
+                "groups/" + URLEncoder.encode(group, StandardCharsets.UTF_8).replace("+", "%20");
+        openPage(page);
+        browser.await("document.querySelector('main').textContent.includes('End offset')");
+
+        assertThat(openPage(page).replaceAll("\\s+", " "))
+                .contains(group, "Protocol Kafka", "visits-page 0 1 3 2", "visits-page 1 none 0 unknown")
+                .doesNotContain("Pause", "delivery attempt", "Change settings", "In flight", "false", "undefined");
+        assertThat(browser.errors()).isEmpty();
+        cluster.runCli("group", "delete", group, "--yes");
+        cluster.runCli("topic", "delete", "visits-page", "--yes");
     }
 
     @Test

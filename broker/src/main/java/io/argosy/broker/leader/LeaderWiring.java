@@ -224,11 +224,10 @@ public final class LeaderWiring {
                 clock,
                 topicAccess.logWrites());
         service.offsetGuard().setReplicator(metadataReplicator);
+        var consumeModes =
+                new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock);
         noEffectExplainer = new NoEffectCommandExplainer(
-                clients,
-                remotingGroupCoordinator.registry(),
-                state.consumerGroups(),
-                new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock));
+                clients, remotingGroupCoordinator.registry(), state.consumerGroups(), consumeModes);
         groupCoordinator = new GroupCoordinator(
                 new ProgressLog(service),
                 state.features(),
@@ -236,6 +235,9 @@ public final class LeaderWiring {
                 noEffectExplainer::onUsedOnlyByKafkaConsumers,
                 noEffectExplainer::mayHaveNonKafkaConsumers);
         service.setKafkaGroups(groupCoordinator);
+        state.consumerGroups()
+                .setReadByKafka((group, topicId) -> consumeModes.isKafka(group)
+                        || groupCoordinator.isConsuming(group, state.topics().nameOf(topicId)));
         service.setOtherBrokerGroupQueuesLookup(dependencies.autoCreateGuard::placements);
         consumerGroupExpiry = new ConsumerGroupExpiry(
                 dependencies.consumerGroupExpiry,

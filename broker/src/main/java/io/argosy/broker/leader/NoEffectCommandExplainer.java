@@ -13,6 +13,7 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -182,7 +183,8 @@ public final class NoEffectCommandExplainer {
         return Optional.of("consumer group " + group + " has " + kind + " consumers"
                 + (connected.isEmpty() ? " or has not read this queue since an offset reset" : "")
                 + ", so it could still receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
-                + group + ' ' + topic.name() + " --queue " + queueId + " --to-offset " + (offset + 1) + "'");
+                + ShellQuoting.quote(group) + ' ' + topic.name() + " --queue " + queueId + " --to-offset "
+                + (offset + 1) + "'");
     }
 
     /** Returns why the consumers would ignore a start position set with {@code --from}, if they would. */

@@ -84,6 +84,10 @@ final class LimitsTable {
             new Limit("Topics in an atomic send", Unit.COUNT, "broker.leader.publish.AtomicSendPublisher#TOPICS_MAX"),
             new Limit("Characters in a topic name", Unit.COUNT, "wire.name.ResourceNames#TOPIC_CHARS_MAX"),
             new Limit("Characters in a consumer group name", Unit.COUNT, "wire.name.ResourceNames#GROUP_CHARS_MAX"),
+            new Limit(
+                    "Bytes in the name of a consumer group with only Kafka consumers",
+                    Unit.COUNT,
+                    "wire.name.ResourceNames#KAFKA_GROUP_BYTES_MAX"),
             new Limit("Characters in a client ID", Unit.COUNT, "wire.protocol.ClientHeaders#CLIENT_ID_CHARS_MAX"),
             new Limit("Queues per topic in one broker group", Unit.COUNT, "broker.state.topic.TopicLimits#QUEUES_MAX"),
             new Limit("Queues per broker group", Unit.COUNT, "broker.state.topic.TopicTable#BROKER_GROUP_QUEUES_MAX"),

@@ -67,8 +67,8 @@ final class ConsumerGroupMetricsTest {
 
                         @Override
                         public Optional<GroupView> group(String name) {
-                            QueueView queue =
-                                    new QueueView(1, 0, 5, 0, 0, 7, OptionalLong.empty(), deletedUnreadCount, 12);
+                            QueueView queue = new QueueView(
+                                    1, 0, 5, 0, 0, 7, OptionalLong.empty(), deletedUnreadCount, 12, false);
                             return Optional.of(new GroupView(name, 1, 0, List.of(queue), Map.of()));
                         }
 

@@ -399,7 +399,8 @@ final class ConsoleApiHandler {
         response.set("group", described.document());
         Optional<GroupSummary> seen = snapshot.group(name);
         if (seen.isPresent()) {
-            response.set("figures", PagedListJson.json(seen.get()));
+            ObjectNode figures = PagedListJson.json(seen.get());
+            response.set("figures", figures);
             ArrayNode reasons = response.putArray("reasons");
             List<ListClients.Row> clients = clientsOf(name);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
@@ -417,9 +418,12 @@ final class ConsoleApiHandler {
             ArrayNode past = response.putArray("past");
             seen.get().history().writeTo(past, snapshot.timeMillis(), span);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
-                // Set the last point of the lag chart to the lag that the page shows as a number. They could otherwise
-                // differ, because the background poller may have recorded a newer lag in the meantime.
-                past.set(past.size() - 1, seen.get().measurements().lag());
+                // The headline and the chart's last point must equal the sum of the queues, which is newer than the
+                // poll.
+                long lag =
+                        described.queues().isEmpty() ? seen.get().measurements().lag() : described.lag();
+                figures.put("lag", lag);
+                past.set(past.size() - 1, lag);
             }
         }
     }

@@ -23,6 +23,7 @@ final class GroupPageTest {
 
     private long lag = 773;
     private int clients = 1;
+    private String description = "{}";
 
     @Test
     void lastChartValueMatchesTheDisplayedLagDespiteAConcurrentPoll() {
@@ -52,6 +53,17 @@ final class GroupPageTest {
     }
 
     @Test
+    void displayedLagIsTheSumOfTheDisplayedQueues() {
+        poller.poll();
+        description = "{\"queueLags\": [500, 300]}";
+
+        JsonNode page = fetchPage(poller.snapshot());
+
+        assertThat(page.at("/figures/lag").asLong()).isEqualTo(800);
+        assertThat(page.at("/past/119").asLong()).isEqualTo(800);
+    }
+
+    @Test
     void pendingRetriesAppearInTheStatisticsAndTheDiagnosis() {
         poller.poll();
 
@@ -75,6 +87,6 @@ final class GroupPageTest {
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
                   "inFlight": 700, "pendingRetries": 20, "clients": %s, "topics": ["orders"]}]}
                 """.formatted(lag, clients);
-        return new ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
+        return new ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : description, "");
     }
 }

@@ -2,6 +2,7 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.ConfigureGroup;
@@ -25,12 +26,14 @@ import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.MessageFinder;
 import io.argosy.admin.query.QueryResult;
 import io.argosy.client.ClusterDescription;
+import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
@@ -155,7 +158,10 @@ interface ScriptedCluster {
                     Optional.empty());
         }
         if (query instanceof DescribeGroup group) {
-            return new DescribeGroup.Result(group.name(), List.of());
+            var response = DescribeGroupResponse.newBuilder();
+            json.path("queueLags").forEach(lag -> response.addQueuesBuilder().setLag(lag.asLong()));
+            var brokerGroup = new Group("g1", "", 1, Optional.of(1), List.of());
+            return new DescribeGroup.Result(group.name(), List.of(new GroupResult<>(brokerGroup, response.build())));
         }
         if (query instanceof CountFailureReasons reasons) {
             return new CountFailureReasons.Result(reasons.group(), 0, 0, List.of());

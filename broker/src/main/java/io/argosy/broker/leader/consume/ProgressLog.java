@@ -85,13 +85,14 @@ public final class ProgressLog {
         service.runAfterProgressCommitted(request, action);
     }
 
-    /** Makes lag and retention count the consumer group for the topic, without giving it an offset to resume at. */
+    /** Makes retention count the consumer group for the topic, without giving it an offset to resume at. */
     public void subscribe(String group, int topicId) {
         if (!dependencies().groupTable().hasProgress(group, topicId)
                 && !service.replicator().isOverloaded()) {
             GroupQueueKey queue = new GroupQueueKey(group, topicId, 0);
             service.term()
-                    .whenLeading(() -> service.replicator().enqueue(queue, new ProgressChange.Advanced(0)), () -> {});
+                    .whenLeading(
+                            () -> service.replicator().enqueue(queue, ProgressChange.Advanced.SUBSCRIBED), () -> {});
         }
     }
 

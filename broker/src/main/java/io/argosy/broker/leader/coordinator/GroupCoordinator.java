@@ -402,15 +402,17 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         features.disabledReason(Feature.KAFKA_PROTOCOL).ifPresent(reason -> {
             throw new BrokerError(ErrorCode.UNSUPPORTED, reason);
         });
-        ResourceNames.groupNameError(group).ifPresent(problem -> {
-            throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
-        });
+        ResourceNames.kafkaGroupNameError(group)
+                .or(() -> features.unsupportedGroupNameReason(group))
+                .ifPresent(problem -> {
+                    throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
+                });
         dependencies.topicAccess().authorizer().require(caller, needed, Resource.GROUP, group);
     }
 
     /** Checks a request that may create the consumer group, or use topics that its members do not subscribe to. */
     private void admit(Caller caller, String group, List<String> topics, Reason conflict) {
-        dependencies.topicAccess().authorizeGroup(caller, group);
+        dependencies.topicAccess().authorizeValidGroup(caller, group);
         if (topics.isEmpty()) {
             return;
         }

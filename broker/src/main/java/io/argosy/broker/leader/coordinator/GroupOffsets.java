@@ -53,10 +53,10 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
     void lookUp(Caller caller, String group, Optional<Set<QueueName>> queues, Completion<Offsets> completion) {
         Offsets found = new Offsets(new LinkedHashMap<>(), new HashMap<>());
         long metadataChars = 0;
-        Set<Integer> ackedTopicIds = Set.copyOf(table.topicIdsWithPerMessageAcks(group));
+        var offsets = table.kafkaOffsets(group);
         for (QueueName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
             Optional<CommittedOffset> offset = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic())
-                    .flatMap(key -> resumeOffset(key, ackedTopicIds));
+                    .flatMap(offsets);
             if (offset.isPresent()) {
                 found.offsets().put(queue, offset.get());
                 metadataChars += offset.get().metadata().length();
@@ -70,14 +70,6 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
             }
         }
         completion.complete(found);
-    }
-
-    /** Consumers that acknowledge single messages store nothing for an empty queue, so all that it has now is unread. */
-    private Optional<CommittedOffset> resumeOffset(GroupQueueKey queue, Set<Integer> ackedTopicIds) {
-        Optional<CommittedOffset> stored = table.committedOffset(queue);
-        return stored.isEmpty() && ackedTopicIds.contains(queue.topicId())
-                ? Optional.of(table.oldestOffset(queue))
-                : stored.filter(offset -> !offset.equals(CommittedOffset.DELETED));
     }
 
     /** Returns empty if the queue does not exist or its topic has an error, which is created only once. */

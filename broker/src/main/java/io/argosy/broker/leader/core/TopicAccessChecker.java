@@ -114,11 +114,16 @@ public record TopicAccessChecker(
                 .ifPresent(problem -> {
                     throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
                 });
+        authorizeValidGroup(caller, name);
+        return name;
+    }
+
+    /** Like {@link #authorizeGroup}, for a name that the caller has validated. */
+    public void authorizeValidGroup(Caller caller, String name) {
         authorizer.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
         reserveQuota(caller::identity, Resource.GROUP, name).ifPresent(rejection -> {
             throw rejection;
         });
-        return name;
     }
 
     public Optional<BrokerError> reserveQuota(Supplier<AuthenticationResult> identity, Resource resource, String name) {

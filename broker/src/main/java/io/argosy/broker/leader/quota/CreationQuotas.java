@@ -176,7 +176,7 @@ public record CreationQuotas(
         return !groups.exists(name)
                 && !ResourceNames.isToolConsumerGroup(name)
                 && !hasRetryOrDlqTopic(name)
-                && ResourceNames.groupNameError(name).isEmpty();
+                && ResourceNames.kafkaGroupNameError(name).isEmpty();
     }
 
     boolean hasRetryOrDlqTopic(String group) {

@@ -95,6 +95,10 @@ final class AdminCall<A> {
         return rejectIfPreconditionFails(dependencies.state().features().unsupportedNameReason(name));
     }
 
+    boolean rejectIfUnsupportedGroupName(String name) {
+        return rejectIfPreconditionFails(dependencies.state().features().unsupportedGroupNameReason(name));
+    }
+
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean rejectIfOverQuota(Resource resource, String name) {
         return rejectIfOverQuota(dependencies

@@ -17,6 +17,7 @@ import io.argosy.proto.v1.ListMissingRightsResponse;
 import io.argosy.proto.v1.MissingRight;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.ReplaceSettingsResponse;
+import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AccessTable;
 import io.argosy.wire.access.ClusterSettingsValidator;
 import java.time.InstantSource;
@@ -85,7 +86,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         // An older replica would ignore a permission whose name it rejects.
         Set<Grant> granted = Set.copyOf(current().getGrantsList());
         if (next.getGrantsList().stream()
-                .anyMatch(grant -> !granted.contains(grant) && call.rejectIfUnsupportedName(grant.getResource()))) {
+                .anyMatch(grant -> !granted.contains(grant) && rejectIfUnsupportedName(grant, call))) {
             return;
         }
         ReplaceClusterSettings command = ClusterSettingsConverter.toCommand(
@@ -165,5 +166,13 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .setTimes(missing.count())
                 .setLastMillis(missing.lastSeenMillis())
                 .build();
+    }
+
+    private static boolean rejectIfUnsupportedName(Grant grant, AdminCall<?> call) {
+        return AccessTable.toPermission(grant)
+                .filter(permission -> permission.resource() == Resource.GROUP
+                        && !permission.name().isEmpty())
+                .map(permission -> call.rejectIfUnsupportedGroupName(permission.name()))
+                .orElseGet(() -> call.rejectIfUnsupportedName(grant.getResource()));
     }
 }

@@ -180,7 +180,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
         List<QueueView> queues = found.get().queues();
-        for (QueueView queue : response.getUsesKafka() ? withEmptyQueues(queues) : queues) {
+        for (QueueView queue : response.getUsesKafka() ? withEmptyQueues(request.getName(), queues) : queues) {
             GroupQueueInfo.Builder info = response.addQueuesBuilder()
                     .setTopic(topicName(queue.topicId()))
                     .setQueueId(queue.queueId())
@@ -193,6 +193,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                             new GroupQueueKey(request.getName(), queue.topicId(), queue.queueId())))
                     .setLastConsumedMillis(lastConsumedMillis(queue))
                     .setLag(queue.lag())
+                    .setNoCommittedOffset(queue.lacksOffset())
                     .setDeletedUnread(queue.deletedUnreadCount());
             if (dependencies
                     .topics()
@@ -231,7 +232,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     }
 
     /** Adds the other queues of the same topics, which have neither an offset nor a message. */
-    private List<QueueView> withEmptyQueues(List<QueueView> queues) {
+    private List<QueueView> withEmptyQueues(String group, List<QueueView> queues) {
+        var lacksOffset = groupTable().lacksKafkaOffset(group);
         SortedSet<QueueView> all =
                 new TreeSet<>(Comparator.comparingInt(QueueView::topicId).thenComparingInt(QueueView::queueId));
         all.addAll(queues);
@@ -242,7 +244,17 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     .map(TopicView::queueCount)
                     .orElse(0);
             for (int queueId = 0; queueId < queueCount; queueId++) {
-                all.add(new QueueView(topicId, queueId, 0, 0, 0, 0, OptionalLong.empty(), 0, 0));
+                all.add(new QueueView(
+                        topicId,
+                        queueId,
+                        0,
+                        0,
+                        0,
+                        0,
+                        OptionalLong.empty(),
+                        0,
+                        0,
+                        lacksOffset.test(new GroupQueueKey(group, topicId, queueId))));
             }
         }
         return List.copyOf(all);

@@ -145,7 +145,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
 
     /** Rejects the request and returns empty if the consumer group's name or the filter is invalid. */
     private static Optional<MessageFilter> parseFilter(String group, String tags, String sql, AdminCall<?> call) {
-        Optional<String> problem = ResourceNames.groupNameError(group);
+        Optional<String> problem = ResourceNames.kafkaGroupNameError(group);
         if (problem.isEmpty()) {
             try {
                 return Optional.of(sql.isEmpty() ? MessageFilter.ofTags(tags) : MessageFilter.ofSql(sql));

@@ -38,8 +38,8 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return;
         }
         String name = request.getName();
-        if (call.rejectIfInvalid(ResourceNames.groupNameError(name).or(() -> validateRanges(request)))
-                || call.rejectIfUnsupportedName(name)) {
+        if (call.rejectIfInvalid(ResourceNames.kafkaGroupNameError(name).or(() -> validateRanges(request)))
+                || call.rejectIfUnsupportedGroupName(name)) {
             return;
         }
         boolean exists = dependencies.state().consumerGroups().groups().contains(name);
@@ -77,7 +77,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
 
     Optional<String> settingsProblem(ConfigureGroupRequest request) {
         return validateRanges(request)
-                .or(() -> dependencies.state().features().unsupportedNameReason(request.getName()))
+                .or(() -> dependencies.state().features().unsupportedGroupNameReason(request.getName()))
                 .or(() -> noEffectProblem(request.getName(), toSettings(request)));
     }
 

@@ -69,7 +69,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
     }
 
     private Optional<AdminStatus> validateRequest(SeekGroupRequest request, Optional<TopicView> topic) {
-        Optional<String> name = ResourceNames.groupNameError(request.getGroup());
+        Optional<String> name = ResourceNames.kafkaGroupNameError(request.getGroup());
         if (name.isPresent()) {
             return Optional.of(AdminResponses.invalid(name.get()));
         }
@@ -127,7 +127,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
                         .consumerGroups()
                         .settings(request.getGroup())
                         .startsAtTheEnd();
-        long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);
+        long unread = atEnd ? 0 : progress.map(QueueView::unreadCount).orElse(max - min);
         return SoughtQueue.newBuilder()
                 .setQueueId(queueId)
                 .setFromOffset(from)

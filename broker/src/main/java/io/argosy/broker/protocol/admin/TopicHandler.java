@@ -159,7 +159,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         TopicType type = TopicProtoConverter.toTopicType(like.getType()).orElse(TopicType.NORMAL);
         MessagePolicy policy = TopicProtoConverter.toMessagePolicy(like.getTtlMillis(), like.getDedupWindowMillis());
         if (call.rejectIfInvalid(problem)
-                || request.getReadersList().stream().anyMatch(reader -> call.rejectIfUnsupportedName(reader.getGroup()))
+                || request.getReadersList().stream()
+                        .anyMatch(reader -> call.rejectIfUnsupportedGroupName(reader.getGroup()))
                 || new TopicDeliveryChange(request.getName(), type, like.getQueueCount(), policy).rejects(call)
                 || (isNewTopic(request.getName())
                         && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {
@@ -215,7 +216,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     + " filters with 'argosy group drop-filter'");
         }
         return request.getReadersList().stream()
-                .flatMap(reader -> ResourceNames.groupNameError(reader.getGroup()).stream())
+                .flatMap(reader -> ResourceNames.kafkaGroupNameError(reader.getGroup()).stream())
                 .findFirst();
     }
 

@@ -212,7 +212,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void undeleteGroup(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = nameAfterUndelete(request);
-        if (call.rejectIfInvalid(ResourceNames.groupNameError(name)) || call.rejectIfUnsupportedName(name)) {
+        if (call.rejectIfInvalid(ResourceNames.kafkaGroupNameError(name)) || call.rejectIfUnsupportedGroupName(name)) {
             return;
         }
         if (dependencies.state().consumerGroups().deletedGroups().stream()

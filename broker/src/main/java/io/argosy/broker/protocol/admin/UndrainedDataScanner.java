@@ -79,7 +79,7 @@ final class UndrainedDataScanner {
                 long[] queues = stored.get(queue.topicId());
                 if (queues != null && queue.queueId() < queues.length) {
                     done.computeIfAbsent(queue.topicId(), first -> new TreeMap<>())
-                            .merge(group, queues[queue.queueId()] - queue.lag(), Long::sum);
+                            .merge(group, queues[queue.queueId()] - queue.unreadCount(), Long::sum);
                 }
             }
         }

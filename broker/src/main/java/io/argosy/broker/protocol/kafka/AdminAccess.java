@@ -74,8 +74,8 @@ record AdminAccess(ClientAuthorizer authorizer, BooleanSupplier autoCreates, boo
 
     /** Records a missing permission, except on an invalid consumer group, even while access control only logs. */
     void requireDescribe(KafkaCall<?> call, Resource resource, String name) {
-        boolean grantable =
-                resource != Resource.GROUP || ResourceNames.groupNameError(name).isEmpty();
+        boolean grantable = resource != Resource.GROUP
+                || ResourceNames.kafkaGroupNameError(name).isEmpty();
         if (grantable && !ClientAuthorizer.hasAnyPermission(authorizer.table(), userOf(call), resource, name)) {
             var unused = authorizer.allows(call.context(), Action.DESCRIBE, resource, name);
         }

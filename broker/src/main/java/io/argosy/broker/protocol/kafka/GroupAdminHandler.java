@@ -114,7 +114,7 @@ record GroupAdminHandler(AdminExchange exchange) {
             Map<String, GroupGeneration> groups = new ConcurrentSkipListMap<>(coordinated.get());
             Optional<NavigableSet<String>> missing = names.map(wanted -> wanted.stream()
                     .filter(name -> !groups.containsKey(name)
-                            && ResourceNames.groupNameError(name).isEmpty())
+                            && ResourceNames.kafkaGroupNameError(name).isEmpty())
                     .collect(Collectors.toCollection(TreeSet::new)));
             Consumer<String> add = name -> groups.putIfAbsent(name, GroupGeneration.NONE);
             // As in Kafka, a list lacks the consumer groups of unavailable brokers.

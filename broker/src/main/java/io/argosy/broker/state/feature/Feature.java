@@ -194,6 +194,10 @@ public enum Feature {
 
     /** A Kafka batch can restart the sequence of an idempotent producer. */
     SEQUENCE_RESTARTS(21, "forgotten Kafka producers continue their sequence"),
+    /** The name of a consumer group can be almost any text. Older replicas would ignore its permissions. */
+    KAFKA_GROUP_NAMES(21, "Kafka consumer group names with spaces, other special characters or over 120 characters"),
+    /** Queues that only an offset reset has opened are marked, and a Kafka subscription counts only later deletions. */
+    KAFKA_START_OFFSETS(21, "no assumed start in partitions without a committed offset"),
     /** A lease stores its push consumer's assignment. Older replicas announce other assignments. */
     LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers");
 

@@ -7,6 +7,7 @@ import io.argosy.broker.state.store.StateLayoutVersion;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
+import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.Map;
@@ -65,6 +66,13 @@ public final class FeatureLevel implements CommandApplier {
         return isOn(Feature.KAFKA_PROTOCOL) || !name.contains(".")
                 ? Optional.empty()
                 : disabledReason(Feature.KAFKA_PROTOCOL).map(reason -> "the name '" + name + "' has a dot; " + reason);
+    }
+
+    /** Like {@link #unsupportedNameReason}, for a name that may be valid only for Kafka consumers. */
+    public Optional<String> unsupportedGroupNameReason(String name) {
+        return disabledReason(Feature.KAFKA_GROUP_NAMES)
+                .flatMap(reason -> ResourceNames.groupNameError(name).map(problem -> problem + "; " + reason))
+                .or(() -> unsupportedNameReason(name));
     }
 
     @Override

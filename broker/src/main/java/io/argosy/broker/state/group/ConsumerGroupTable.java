@@ -39,9 +39,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -71,6 +74,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final DeletionCounts deletionCounts;
     private final Predicate<Feature> featureEnabled;
     private LongSupplier coordinatorEpoch = () -> BrokerGroupDirectory.FIRST_EPOCH;
+    private volatile BiPredicate<String, Integer> readByKafka = (group, topicId) -> false;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
@@ -243,14 +247,37 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         coordinatorEpoch = epoch;
     }
 
+    /** Sets the test of whether a consumer group reads a topic ID with Kafka consumers. It affects only the views. */
+    public void setReadByKafka(BiPredicate<String, Integer> test) {
+        readByKafka = test;
+    }
+
     /** Returns where a Kafka consumer resumes, whichever protocol has read the queue. May block on the state store. */
     public synchronized Optional<CommittedOffset> committedOffset(GroupQueueKey queue) {
         return findQueue(queue).flatMap(applied -> applied.committedOffset(store));
     }
 
-    /** Returns the position of the queue's oldest retained message. May block on the state store. */
-    public CommittedOffset oldestOffset(GroupQueueKey queue) {
-        return new CommittedOffset(offsetRanges.minOffset(queue.topicId(), queue.queueId()), "");
+    /**
+     * Returns a lookup of the offsets that the consumer group's Kafka consumers get. Consumers that acknowledge single
+     * messages store nothing for an empty queue, so after them, all that it has now is unread. May block on the state store.
+     */
+    public Function<GroupQueueKey, Optional<CommittedOffset>> kafkaOffsets(String name) {
+        Set<Integer> ackedTopicIds =
+                Set.copyOf(topicIdsWithAnyQueue(name, queue -> queue.hasStartOffset() && !queue.isOnlyReset()));
+        return queue -> {
+            Optional<CommittedOffset> stored = committedOffset(queue);
+            return stored.isEmpty() && ackedTopicIds.contains(queue.topicId())
+                    ? Optional.of(new CommittedOffset(offsetRanges.minOffset(queue.topicId(), queue.queueId()), ""))
+                    : stored.filter(offset -> !offset.equals(CommittedOffset.DELETED));
+        };
+    }
+
+    /** Returns a test for {@link QueueView#lacksOffset}, for use by one thread. May block on the state store. */
+    public Predicate<GroupQueueKey> lacksKafkaOffset(String name) {
+        var offsets = kafkaOffsets(name);
+        Map<Integer, Boolean> isKafkaTopic = new HashMap<>();
+        return queue -> isKafkaTopic.computeIfAbsent(queue.topicId(), topicId -> readByKafka.test(name, topicId))
+                && offsets.apply(queue).isEmpty();
     }
 
     private synchronized void configure(ConfigureConsumerGroup command, long entryTimeMillis) {
@@ -358,7 +385,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return topicIdsWithAnyQueue(name, QueueProgress::wasReadWithLeases);
     }
 
-    private List<Integer> topicIdsWithAnyQueue(String name, Predicate<QueueProgress> matches) {
+    private synchronized List<Integer> topicIdsWithAnyQueue(String name, Predicate<QueueProgress> matches) {
         return queuesByTopicOf(name).entrySet().stream()
                 .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> matches.test(queue.progress)))
                 .map(Map.Entry::getKey)
@@ -669,16 +696,26 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         int groupId = group.stored.groupId();
         Map<Integer, AppliedQueue> queues =
                 group.queuesByTopicId.computeIfAbsent(ref.topicId(), topic -> new TreeMap<>());
+        boolean exactStarts = featureEnabled.test(Feature.KAFKA_START_OFFSETS);
         if (queues.isEmpty()) {
             deletionCounts.addConsumerGroup(ref.group(), ref.topicId());
-            deletionCounts.startCounting(groupId, ref.topicId(), Set.of());
+            if (exactStarts
+                    && (change instanceof CommittedOffset || change.equals(ProgressChange.Advanced.SUBSCRIBED))) {
+                deletionCounts.startCountingAtEnd(groupId, ref.topicId());
+            } else {
+                deletionCounts.startCounting(groupId, ref.topicId(), Set.of());
+            }
         }
         AppliedQueue queue = queues.get(ref.queueId());
-        if (queue == null) {
-            queue = new AppliedQueue(
-                    new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress(), false);
-            queues.put(ref.queueId(), queue);
+        if (queue == null || (exactStarts && !queue.progress.hasStartOffset() && !queue.progress.hasPosition())) {
+            queue = queues.computeIfAbsent(
+                    ref.queueId(),
+                    id -> new AppliedQueue(new StoredQueue(groupId, ref.topicId(), id), new QueueProgress(), false));
             queue.apply(change);
+            if (exactStarts
+                    && (change instanceof ProgressChange.OffsetReset || change instanceof ProgressChange.Skipped)) {
+                queue.progress.markOnlyReset();
+            }
             // A Kafka consumer group can subscribe without an offset. That does not make it start at 0.
             if (queue.progress.resumeOffset().isPresent() || !featureEnabled.test(Feature.KAFKA_PROTOCOL)) {
                 deletionCounts.onStartOffsetSet(queue.key, queue.progress.firstUnreadOffset());
@@ -878,7 +915,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 readable.put(queue, readableRange(queue, first));
             }
         });
-        return view(name, readable);
+        return view(
+                name,
+                readable,
+                readable.keySet().stream().filter(lacksKafkaOffset(name)).collect(Collectors.toSet()));
     }
 
     @Override
@@ -911,7 +951,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return unread;
     }
 
-    private synchronized Optional<GroupView> view(String name, Map<GroupQueueKey, Range> readable) {
+    private synchronized Optional<GroupView> view(
+            String name, Map<GroupQueueKey, Range> readable, Set<GroupQueueKey> withoutOffset) {
         Group group = groups.get(name);
         if (group == null) {
             return Optional.empty();
@@ -924,14 +965,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                         findQueue(ref).map(queue -> queue.progress).orElseGet(QueueProgress::new);
                 progress.leaseRanges()
                         .forEach(leased -> clients.merge(leased.lease().clientId(), (long) leased.count(), Long::sum));
-                queues.add(
-                        view(new StoredQueue(group.stored.groupId(), ref.topicId(), ref.queueId()), progress, range));
+                queues.add(view(
+                        new StoredQueue(group.stored.groupId(), ref.topicId(), ref.queueId()),
+                        progress,
+                        range,
+                        withoutOffset.contains(ref)));
             }
         });
         return Optional.of(new GroupView(name, group.stored.groupId(), group.stored.createdMillis(), queues, clients));
     }
 
-    private QueueView view(StoredQueue queue, QueueProgress progress, Range readable) {
+    private QueueView view(StoredQueue queue, QueueProgress progress, Range readable, boolean lacksOffset) {
         long base = progress.firstUnreadOffset();
         long next = Math.max(base, readable.first);
         return new QueueView(
@@ -943,7 +987,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
                 progress.pullOffset(),
                 deletionCounts.deletedUnreadCount(queue, progress, readable.first),
-                readable.end);
+                readable.end,
+                lacksOffset);
     }
 
     @Override

@@ -55,10 +55,11 @@ public interface ConsumerGroupViews {
      * @param baseOffset the lowest offset that is neither acknowledged nor skipped; later offsets may already be acknowledged
      * @param ackedCountAboveBaseOffset the number of acknowledged offsets above {@code baseOffset}
      * @param inFlight the number of messages delivered at least once and not acknowledged
-     * @param lag the number of retained messages that the group has not acknowledged
+     * @param unreadCount the number of retained messages that the group has not acknowledged
      * @param pullOffset the offset committed by a pull consumer
      * @param deletedUnreadCount the number of messages deleted before the group acknowledged them; see {@link DeletionCounts}
      * @param endOffset the offset that the queue's next message will get
+     * @param lacksOffset whether Kafka consumers read the topic and have no committed offset in this queue
      */
     record QueueView(
             int topicId,
@@ -66,10 +67,17 @@ public interface ConsumerGroupViews {
             long baseOffset,
             long ackedCountAboveBaseOffset,
             long inFlight,
-            long lag,
+            long unreadCount,
             OptionalLong pullOffset,
             long deletedUnreadCount,
-            long endOffset) {}
+            long endOffset,
+            boolean lacksOffset) {
+
+        /** Without an offset, only the Kafka consumer knows whether it wants the unread messages (ADR 82). */
+        public long lag() {
+            return lacksOffset ? 0 : unreadCount;
+        }
+    }
 
     /** Returns the counts by topic ID, for the topics in which messages of the consumer group have expired. */
     Map<Integer, ExpiredCounts> expiredCounts(String name);

@@ -41,6 +41,7 @@ import java.util.function.Consumer;
  * progress  groupId (4) topicId (4) queueId (4) 0                  version (1), opened (1), base (8), pullOffset (8, -1 none);
  *                                                                  version 2: then lowest valid receipt handle nonce (8)
  *                                                                  version 3 (level 18): then {@link ExpiredCounts} (8, 8)
+ *                                                                  opened: 0, 1, or (level 21) 2 if only by an offset reset
  * progress  groupId (4) topicId (4) queueId (4) 1 chunkNumber (8)  acked bitmap, 64 words: offsets above base only
  * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
  * progress  groupId (4) topicId (4) queueId (4) 4                  a {@link CommittedOffset} that needs its own row (level 19):
@@ -59,6 +60,7 @@ final class ConsumerProgressStore {
     private static final byte VERSION_WITH_FAILURES = 2;
     private static final byte MIN_RECEIPT_NONCE_TAG = 1;
     private static final byte DELETED_TAG = 9;
+    private static final byte OPENED_BY_RESET = 2;
     private static final byte[] COUNTERS_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] FIRST_ACK_TIMEOUT_GROUP_ID_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
     private static final byte HEADER_ROW_TYPE = 0;
@@ -262,7 +264,7 @@ final class ConsumerProgressStore {
         boolean wasReset = progress.minValidReceiptNonce() > 0;
         ByteBuffer value = ByteBuffer.allocate(hasExpired ? 42 : wasReset ? 26 : 18)
                 .put(hasExpired ? VERSION_WITH_EXPIRED_COUNTS : wasReset ? VERSION_WITH_OFFSET_RESET : VERSION)
-                .put((byte) (progress.hasStartOffset() ? 1 : 0))
+                .put((byte) (progress.isOnlyReset() ? OPENED_BY_RESET : progress.hasStartOffset() ? 1 : 0))
                 .putLong(progress.baseOffset())
                 .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
         if (wasReset || hasExpired) {
@@ -341,12 +343,15 @@ final class ConsumerProgressStore {
         if (version != VERSION_WITH_OFFSET_RESET && version != VERSION_WITH_EXPIRED_COUNTS) {
             requireVersion(version);
         }
-        boolean opened = value.get() != 0;
+        byte opened = value.get();
+        if (opened == OPENED_BY_RESET) {
+            progress.markOnlyReset();
+        }
         long base = value.getLong();
         long pull = value.getLong();
         progress.restore(
                 base,
-                opened,
+                opened != 0,
                 pull == NO_PULL_OFFSET ? OptionalLong.empty() : OptionalLong.of(pull),
                 version == VERSION ? 0 : value.getLong());
         if (version == VERSION_WITH_EXPIRED_COUNTS) {

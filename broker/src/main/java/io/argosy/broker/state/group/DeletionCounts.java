@@ -134,6 +134,13 @@ public final class DeletionCounts {
                 .forEach(queue -> put(queue, new Count(minOffset(queue), get(queue).messages)));
     }
 
+    /** Excludes all present messages until {@link #onStartOffsetSet}, because a Kafka consumer may not want them. */
+    void startCountingAtEnd(int groupId, int topicId) {
+        topics.topicIncludingDeleted(topicId)
+                .ifPresent(topic -> queues(groupId, topicId)
+                        .forEach(queue -> put(queue, new Count(offsets.nextOffset(topic, queue.queueId()), 0))));
+    }
+
     void addConsumerGroup(String group, int topicId) {
         boolean hadReader = hasConsumerGroup(topicId);
         loadConsumerGroup(group, topicId);

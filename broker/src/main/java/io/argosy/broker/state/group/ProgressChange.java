@@ -76,6 +76,9 @@ public sealed interface ProgressChange
 
     /** Advances the consumer group to the offset, because earlier messages were deleted from the log. */
     record Advanced(long offset) implements ProgressChange {
+        /** Records only that Kafka consumers have subscribed to the topic. */
+        public static final Advanced SUBSCRIBED = new Advanced(0);
+
         @Override
         public void applyTo(QueueProgress progress) {
             progress.advanceBaseOffset(offset);

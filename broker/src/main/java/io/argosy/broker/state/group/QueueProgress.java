@@ -28,6 +28,7 @@ public final class QueueProgress {
     private long nextOffset;
     private long pullOffset;
     private boolean hasStartOffset;
+    private boolean onlyReset;
     private long minValidReceiptNonce;
     private ExpiredCounts expiredCounts = ExpiredCounts.NONE;
 
@@ -44,6 +45,7 @@ public final class QueueProgress {
         nextOffset = source.nextOffset;
         pullOffset = source.pullOffset;
         hasStartOffset = source.hasStartOffset;
+        onlyReset = source.onlyReset;
         minValidReceiptNonce = source.minValidReceiptNonce;
     }
 
@@ -64,6 +66,15 @@ public final class QueueProgress {
     public boolean wasReadWithLeases() {
         boolean wasReset = minValidReceiptNonce != 0;
         return hasStartOffset && (!wasReset || pullOffset == NO_OFFSET || hasProgressFrom(pullOffset));
+    }
+
+    /** Returns whether an offset reset has set the start offset, and nothing was leased or acknowledged since. */
+    boolean isOnlyReset() {
+        return onlyReset;
+    }
+
+    void markOnlyReset() {
+        onlyReset = true;
     }
 
     /** Returns false if this only records that Kafka consumers have subscribed. */
@@ -237,6 +248,7 @@ public final class QueueProgress {
     }
 
     public void lease(long first, long end, Lease lease) {
+        onlyReset = false;
         long from = acked.nextUnacked(first);
         while (from < end) {
             long to = endOfUnacked(from, end);
@@ -247,6 +259,7 @@ public final class QueueProgress {
     }
 
     void ack(long first, long end) {
+        onlyReset = false;
         leases.remove(first, end);
         acked.add(first, end);
         advanceNextOffset(first);

@@ -749,6 +749,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /** Returns the offset that the next message appended to the queue will get. */
+    @Override
     public long nextOffset(TopicView topic, int queueId) {
         TopicOffsets cache = offsetsOf(topic);
         if (cache.nextOffsets[queueId] == UNKNOWN) {

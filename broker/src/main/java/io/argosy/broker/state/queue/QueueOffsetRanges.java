@@ -1,5 +1,7 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.topic.TopicView;
+
 /**
  * Provides the current range of readable offsets of each queue. Any thread may call it, and a call may read the store.
  */
@@ -10,4 +12,9 @@ public interface QueueOffsetRanges {
 
     /** Returns the offset after the last readable message; 0 for an unknown queue. */
     long maxOffset(int topicId, int queueId);
+
+    /** Like {@link #maxOffset}, but includes the entries of the batch that is being applied. Applier thread only. */
+    default long nextOffset(TopicView topic, int queueId) {
+        return maxOffset(topic.topicId(), queueId);
+    }
 }

@@ -64,6 +64,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
                 (user, group) -> {},
                 group -> mayHaveOtherConsumers);
         consumeService.setKafkaGroups(coordinator);
+        leader.groupTable.setReadByKafka((group, topicId) -> true);
         leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();
     }

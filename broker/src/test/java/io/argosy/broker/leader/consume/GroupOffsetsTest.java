@@ -19,11 +19,15 @@ import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupGeneration;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKind;
@@ -159,7 +163,7 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         assertThat(leader.groupTable.firstUnreadOffsets(1))
                 .extracting(unread -> unread.group())
                 .containsExactly("g");
-        assertThat(lag()).isEqualTo(10);
+        assertThat(lag()).isZero();
         assertThat(committed()).isEmpty();
     }
 
@@ -298,6 +302,55 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         }
         advanceTime(60);
         assertThat(committed()).contains(at(10));
+    }
+
+    @Test
+    void queueHasLagOnlyWhileItHasAnOffset() {
+        publish(0, 4);
+        a.commit(7);
+        assertThat(lag()).isEqualTo(3);
+
+        a.commit(Map.of(new QueueName("orders", 0), at(0)));
+        assertThat(lag()).isEqualTo(7);
+
+        a.commit(Map.of(QUEUE, CommittedOffset.DELETED));
+        assertThat(lag()).isEqualTo(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void messagesFromBeforeTheSubscriptionAreLostOnlyIfACommitPrecedesThem(boolean fromEarliest) {
+        publish(0, 10);
+        stabilize(a);
+        failOver();
+        if (fromEarliest) {
+            a.commit(Map.of(new QueueName("orders", 0), at(3), QUEUE, at(3)));
+        }
+        leader.commit(new TrimLog(1, Long.MAX_VALUE));
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(leader.groupTable.group("g").orElseThrow().queues())
+                    .extracting(queue -> queue.deletedUnreadCount())
+                    .containsOnly(fromEarliest ? 7L : 0L);
+            a.commit(Map.of(new QueueName("orders", 0), at(10), QUEUE, at(10)));
+        }
+    }
+
+    @Test
+    void nameThatOnlyKafkaAllowsNeedsItsFeatureLevelAndSurvivesAFailover() {
+        a.group = "shop/订单: $1 " + "x".repeat(200);
+        LeaderFixture older = new LeaderFixture(new InMemoryStateStore());
+        older.commit(new RaiseFeatureLevel(1, Feature.KAFKA_GROUP_NAMES.level() - 1));
+        assertThat(older.features.unsupportedGroupNameReason(a.group)).isPresent();
+        assertThat(older.features.unsupportedGroupNameReason("shop.billing")).isEmpty();
+
+        stabilize(a);
+        a.commit(4);
+        failOver();
+
+        assertThat(a.heartbeat()).isEqualTo(OK);
+        assertThat(leader.groupTable.committedOffset(new GroupQueueKey(a.group, 1, 1)))
+                .contains(at(4));
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.group.CommittedOffset;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.server.session.ClientKind;
 import java.time.Duration;
 import java.util.List;
@@ -130,6 +131,24 @@ final class ProtocolChangeTest extends GroupCoordinatorFixture {
             loop.advance(ClientRegistry.NEW_LEADER_GRACE);
         }
         assertThat(kafka.join().outcome).isEqualTo(reconnects ? GroupError.Reason.INCOMPATIBLE_PROTOCOL : OK);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void queueAddedAfterAResetOfAllQueuesHasAnOffsetOnlyAfterGrpcConsumers(boolean hadGrpcConsumers) {
+        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(0, 0L, 1, 0L), outcome -> {});
+        loop.runUntilIdle();
+        if (hadGrpcConsumers) {
+            receive(false).messages().forEach(this::acknowledge);
+        }
+        assertThat(kafka.commit(10).result()).isEmpty();
+        failOver();
+
+        assertThat(leader.groupTable
+                        .kafkaOffsets("g")
+                        .apply(new GroupQueueKey("g", 1, 2))
+                        .isPresent())
+                .isEqualTo(hadGrpcConsumers);
     }
 
     @Test

@@ -13,7 +13,7 @@ final class TopicProgressTest {
     private static final int BILLS_ID = 2;
 
     private static QueueView queue(int topicId, int queueId, long base, long lag, long end) {
-        return new QueueView(topicId, queueId, base, end - base - lag, 1, lag, OptionalLong.empty(), 2, end);
+        return new QueueView(topicId, queueId, base, end - base - lag, 1, lag, OptionalLong.empty(), 2, end, false);
     }
 
     /** Each message was stored a second after the one before it, and in the second queue a minute earlier. */
@@ -50,7 +50,7 @@ final class TopicProgressTest {
     @Test
     void consumedPlusLagEqualsWritten() {
         // The first 30 were deleted, 10 of them unread.
-        QueueView passing = new QueueView(ORDERS_ID, 0, 20, 5, 0, 65, OptionalLong.empty(), 10, 100);
+        QueueView passing = new QueueView(ORDERS_ID, 0, 20, 5, 0, 65, OptionalLong.empty(), 10, 100, false);
 
         TopicProgress progress = TopicProgress.of(List.of(passing), TopicProgressTest::storedMillis)
                 .get(0);

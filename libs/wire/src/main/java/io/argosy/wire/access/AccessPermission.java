@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public record AccessPermission(Action action, Resource resource, String name, boolean isPrefixMatch) {
 
     /** Truncates a permission in an error message. Enough for the longest valid resource name. */
-    private static final int PERMISSION_CHARS_MAX = 200;
+    private static final int PERMISSION_CHARS_MAX = 300;
 
     public enum Action {
         PUBLISH(GrantedAction.GRANTED_ACTION_PUBLISH),
@@ -107,12 +107,16 @@ public record AccessPermission(Action action, Resource resource, String name, bo
             throw new IllegalArgumentException(
                     "'" + text + "' belongs to its consumer group: name the group instead, as group:NAME");
         }
+        if (!name.equals(name.stripTrailing())) {
+            // A configuration file would lose the space, and so grant the permission for another name.
+            throw new IllegalArgumentException("'" + text + "' ends with a space: remove it, or add * after it");
+        }
         boolean prefix = name.endsWith("*");
         String begin = prefix ? name.substring(0, name.length() - 1) : name;
         if (!begin.isEmpty() || !prefix) {
             Optional<String> problem = resource == Resource.TOPIC
                     ? ResourceNames.topicNameError(begin)
-                    : ResourceNames.groupNameError(begin);
+                    : ResourceNames.kafkaGroupNameError(begin);
             if (problem.isPresent()) {
                 throw new IllegalArgumentException("'" + text + "': " + problem.get());
             }

@@ -144,7 +144,7 @@ public final class AccessTable {
     }
 
     /** Returns empty for a grant that only a newer Argosy version understands. */
-    private static Optional<AccessPermission> toPermission(Grant grant) {
+    public static Optional<AccessPermission> toPermission(Grant grant) {
         try {
             return AccessPermission.Action.of(grant.getAction())
                     .map(action -> AccessPermission.parse(action, grant.getResource()));

@@ -1,5 +1,6 @@
 package io.argosy.wire.name;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -9,6 +10,7 @@ public final class ResourceNames {
 
     public static final int TOPIC_CHARS_MAX = 127;
     public static final int GROUP_CHARS_MAX = 120;
+    public static final int KAFKA_GROUP_BYTES_MAX = 255;
 
     public static final String DEAD_LETTER_PREFIX = "%DLQ%";
 
@@ -44,13 +46,34 @@ public final class ResourceNames {
         return problem;
     }
 
-    /** Returns the text of an ILLEGAL_CONSUMER_GROUP status, or empty if the name is valid. */
+    /**
+     * Returns the text of an ILLEGAL_CONSUMER_GROUP status, or empty if consumers of every protocol can use the name. It
+     * then is valid as a part of the names of dead-letter and retry topics.
+     */
     public static Optional<String> groupNameError(String name) {
-        Optional<String> problem = nameError("consumer group", name, GROUP_CHARS_MAX);
-        if (problem.isEmpty() && name.startsWith("CID_RMQ_SYS_")) {
-            return Optional.of("consumer group " + name + " is reserved for the system");
+        return nameError("consumer group", name, GROUP_CHARS_MAX).or(() -> reservedGroupNameError(name));
+    }
+
+    /** Like {@link #groupNameError}, but with the wider rule for Kafka consumers, operators' commands and permissions. */
+    public static Optional<String> kafkaGroupNameError(String name) {
+        if (name.getBytes(StandardCharsets.UTF_8).length > KAFKA_GROUP_BYTES_MAX) {
+            return Optional.of("consumer group must not exceed " + KAFKA_GROUP_BYTES_MAX + " bytes in UTF-8");
         }
-        return problem;
+        for (int i = 0; i < name.length(); i++) {
+            char c = name.charAt(i);
+            // '*' is the wildcard of permissions. U+FFFD replaces invalid UTF-8, so it would merge different names.
+            if (Character.isISOControl(c) || c == '*' || c == 0xFFFD) {
+                return Optional.of("consumer group must be text without control characters or '*'; character " + (i + 1)
+                        + " is " + describeCharacter(c));
+            }
+        }
+        return blankOrDotsError("consumer group", name).or(() -> reservedGroupNameError(name));
+    }
+
+    private static Optional<String> reservedGroupNameError(String name) {
+        return name.startsWith("CID_RMQ_SYS_")
+                ? Optional.of("consumer group " + name + " is reserved for the system")
+                : Optional.empty();
     }
 
     /**
@@ -90,13 +113,21 @@ public final class ResourceNames {
         return name.startsWith("rmq_sys_") || name.startsWith("RMQ_SYS_") || SYSTEM_TOPICS.contains(name);
     }
 
-    private static Optional<String> nameError(String what, String name, int charsMax) {
+    private static Optional<String> blankOrDotsError(String what, String name) {
         if (name.isBlank()) {
             return Optional.of(what + " must not be blank");
         }
         if (name.equals(".") || name.equals("..")) {
             // Browsers and proxies would remove such a name from the URLs of the console.
             return Optional.of(what + " must not be '.' or '..'");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<String> nameError(String what, String name, int charsMax) {
+        Optional<String> problem = blankOrDotsError(what, name);
+        if (problem.isPresent()) {
+            return problem;
         }
         if (name.length() > charsMax) {
             return Optional.of(what + " has " + name.length() + " characters"

@@ -3,7 +3,7 @@ package io.argosy.wire.name;
 import java.util.regex.Pattern;
 
 /**
- * Shell-quotes names for the commands that error messages suggest. Valid names can contain {@code |} and start with
+ * Shell-quotes names for the commands that error messages suggest. Valid names can contain special characters and start with
  * {@code -}.
  */
 public final class ShellQuoting {

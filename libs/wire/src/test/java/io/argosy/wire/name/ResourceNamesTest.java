@@ -2,6 +2,7 @@ package io.argosy.wire.name;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,5 +64,14 @@ final class ResourceNamesTest {
         assertThat(ResourceNames.groupNameError("g".repeat(120))).isEmpty();
         assertThat(ResourceNames.groupNameError("g".repeat(121))).isPresent();
         assertThat(ResourceNames.groupNameError("CID_RMQ_SYS_x")).isPresent();
+    }
+
+    @Test
+    void kafkaGroupNamesMayBeAlmostAnyText() {
+        assertThat(List.of("a b", "my::consumer", "dc-1/orders", "$Default", "a#b@c?", "it's", "订".repeat(85)))
+                .allMatch(name -> ResourceNames.kafkaGroupNameError(name).isEmpty())
+                .noneMatch(name -> ResourceNames.isDlqTopic("%DLQ%" + name));
+        assertThat(List.of("", " ", "..", "a\n", "a*", "a\uFFFD", "订".repeat(86), "CID_RMQ_SYS_x"))
+                .allMatch(name -> ResourceNames.kafkaGroupNameError(name).isPresent());
     }
 }

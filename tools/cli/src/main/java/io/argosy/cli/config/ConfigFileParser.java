@@ -239,7 +239,9 @@ final class ConfigFileParser {
                 reportProblem(key, "key '" + key.getValue() + "' was already set at " + location(first.getKeyNode()));
             }
         }
-        NodeTuple merge = own.remove(MERGE_KEY);
+        // In quotes, the key is an ordinary name.
+        NodeTuple merge = own.get(MERGE_KEY);
+        merge = merge != null && ((ScalarNode) merge.getKeyNode()).isPlain() ? own.remove(MERGE_KEY) : null;
         own.forEach(all::putIfAbsent);
         if (merge != null) {
             Node sources = merge.getValueNode();

@@ -164,7 +164,7 @@ final class ConfigSchema {
     static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(
             "groups",
             "group",
-            ResourceNames::groupNameError,
+            ResourceNames::kafkaGroupNameError,
             List.of(
                     Setting.of(
                             "attempts",

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 final class ConfigYamlWriter {
 
     private static final Pattern PLAIN_SCALAR = Pattern.compile(
-            "(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z][\\w%|.*:@+= -]*(?<![: ])|[0-9]+(ms|s|m|h|d|B|[KMG]iB)");
+            "(?!.*: )(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z][\\w%|.*:@+= -]*(?<![: ])|[0-9]+(ms|s|m|h|d|B|[KMG]iB)");
 
     private ConfigYamlWriter() {}
 

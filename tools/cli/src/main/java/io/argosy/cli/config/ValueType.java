@@ -190,7 +190,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
 
     /** Parses the arguments of {@code argosy acl grant} that follow the user, such as {@code publish topic:orders}. */
     static AccessPermission parsePermission(String text) {
-        String[] words = text.strip().split("\\s+", -1);
+        String[] words = text.strip().split("\\s+", 2);
         Action action = Stream.of(Action.values())
                 .filter(each -> words.length == 2 && each.name().equalsIgnoreCase(words[0]))
                 .findFirst()

@@ -114,6 +114,11 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     .flatMap(conflict -> ConsumerConflictIssues.issueFor(name, conflict).stream())
                     .forEach(issue -> notes.add(
                             "!! " + ControlCharEscaper.escape(issue.description() + " " + issue.suggestedFix())));
+            if (group.messagesWithoutOffset() > 0) {
+                notes.add(
+                        "messages in queues without a committed offset: " + group.messagesWithoutOffset()
+                                + ". They are not lag, but retention counts them as unread until a commit or 'argosy group seek'");
+            }
             if (group.isBroadcasting()) {
                 notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
             }

@@ -325,7 +325,7 @@ public final class AclCommand extends ParentCommand {
             return right.getUser().isEmpty()
                     ? Optional.empty()
                     : Optional.of("argosy acl grant " + right.getUser() + " " + action(right.getAction()) + " '"
-                            + right.getResource() + "'");
+                            + right.getResource().replace("'", "'\\''") + "'");
         }
     }
 

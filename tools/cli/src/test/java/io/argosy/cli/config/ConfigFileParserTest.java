@@ -180,6 +180,18 @@ final class ConfigFileParserTest {
     }
 
     @Test
+    void exportedKafkaGroupNamesAndTheirPermissionsAreReadBack() throws IOException {
+        for (String name : List.of("a b", "a: b", "a #b", "my::consumer", "dc/订单", "${it's}", "<<", "x-y z")) {
+            var sections = JsonDocuments.newObject();
+            sections.putObject("groups").putObject(name);
+            sections.putObject("users").putObject("u").putArray("permissions").add("subscribe group:" + name);
+
+            assertThat(parse(ConfigYamlWriter.write(sections), false))
+                    .contains("group " + name, "permissions=[subscribe group:" + name + "]");
+        }
+    }
+
+    @Test
     void sizeNestingAndAliasExpansionAreBounded() {
         StringBuilder aliases = new StringBuilder("x-0: &a0 {}\n");
         for (int i = 1; i <= 12; i++) {

@@ -32,4 +32,13 @@ final class KafkaGroupOutputTest {
         assertThat(notes(kafka, others)).contains("Kafka and others", "attempts");
         assertThat(notes(idle)).contains("attempts").doesNotContain("Kafka");
     }
+
+    @Test
+    void messagesWithoutACommittedOffsetAreExplained() {
+        var group = DescribeGroupResponse.newBuilder().setUsesKafka(true);
+        group.addQueuesBuilder().setMinOffset(3).setMaxOffset(10).setNoCommittedOffset(true);
+        group.addQueuesBuilder().setMaxOffset(5).setLag(5);
+
+        assertThat(notes(group.build())).contains("without a committed offset: 7.");
+    }
 }

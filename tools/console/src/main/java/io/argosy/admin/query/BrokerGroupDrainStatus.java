@@ -12,6 +12,7 @@ import io.argosy.proto.v1.DescribeLeftResponse;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.HeldTopic;
 import io.argosy.proto.v1.Left;
+import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.time.Instant;
@@ -218,11 +219,13 @@ public record BrokerGroupDrainStatus(
                                 ? " that no consumer group reads. Consume them, or run: argosy topic delete "
                                         + left.getTopic() + here
                                 : " that " + left.getGroup() + " has not read. Wait, or: argosy group seek "
-                                        + left.getGroup() + " " + left.getTopic() + " --to-latest" + here);
+                                        + ShellQuoting.quote(left.getGroup()) + " " + left.getTopic() + " --to-latest"
+                                        + here);
             case UNSTARTED ->
                 TextFormatting.formatCount(left.getCount(), "message") + " that " + left.getGroup()
                         + " may need, because that consumer group has not subscribed to a topic yet. Start its"
-                        + " consumers, delete the consumer group, or run: argosy group alter " + left.getGroup()
+                        + " consumers, delete the consumer group, or run: argosy group alter "
+                        + ShellQuoting.quote(left.getGroup())
                         + " --from latest";
             case DELAYED ->
                 TextFormatting.formatCount(left.getCount(), "delayed message") + ", the last one due at " + until

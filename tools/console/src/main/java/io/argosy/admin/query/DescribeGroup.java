@@ -38,6 +38,10 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     /** @param hasMultipleBrokerGroups whether several broker groups have the consumer group */
     public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean hasMultipleBrokerGroups) {
 
+        Optional<Long> ifCommitted(long value) {
+            return queue.getNoCommittedOffset() ? Optional.empty() : Optional.of(value);
+        }
+
         /** Returns the age of the oldest unacknowledged message; empty unless the queue is a priority level. */
         Optional<Duration> levelAge() {
             return queue.hasLevelAgeMillis()
@@ -55,14 +59,17 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     "maxOffset",
                     row -> row.queue.getMaxOffset(),
                     ColumnLayout.PLAIN.atPosition(5).withHideOrder(3))
-            .columnAndJson("ACKED BELOW", "baseOffset", row -> row.queue.getBaseOffset())
+            .json("baseOffset", row -> row.queue.getBaseOffset())
+            .column("ACKED BELOW", row -> row.ifCommitted(row.queue.getBaseOffset()))
+            .json("noCommittedOffset", row -> row.queue.getNoCommittedOffset())
             .columnAndJson(
                     "ACKED ABOVE",
                     "acknowledgedAboveBase",
                     row -> row.queue.getAcknowledgedAboveBase(),
                     ColumnLayout.PLAIN.withHideOrder(2))
             .columnAndJson("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.withHideOrder(5))
-            .columnAndJson("LAG", "lag", row -> row.queue.getLag())
+            .json("lag", row -> row.queue.getLag())
+            .column("LAG", row -> row.ifCommitted(row.queue.getLag()))
             .json("levelAgeMillis", row -> row.levelAge().map(Duration::toMillis))
             .column("OLDEST", row -> row.levelAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
             .columnAndJson(
@@ -173,6 +180,16 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
         public long lag() {
             return queues().stream().mapToLong(row -> row.queue.getLag()).sum();
+        }
+
+        /** Counts the unread messages that are not lag, because Kafka consumers have no offset in their queues. */
+        public long messagesWithoutOffset() {
+            return queues().stream()
+                    .map(QueueOffsets::queue)
+                    .filter(GroupQueueInfo::getNoCommittedOffset)
+                    .mapToLong(queue ->
+                            Math.max(0, queue.getMaxOffset() - Math.max(queue.getMinOffset(), queue.getBaseOffset())))
+                    .sum();
         }
 
         public Optional<RetryBacklog> retries() {
@@ -296,7 +313,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             body.set("expired", EXPIRED_FIELDS.toJsonArray(expired()));
             warnings().forEach(body.putArray("warnings")::add);
             body.put("broadcasting", isBroadcasting());
-            body.put("usesKafka", usesKafka());
+            body.put("usesKafka", usesKafka()).put("usesOnlyKafka", usesOnlyKafka());
             results.forEach(part ->
                     GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));
             clientIds().forEach(body.putArray("clients")::add);

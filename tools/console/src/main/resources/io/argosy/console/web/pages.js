@@ -229,8 +229,19 @@ function deliverySections({ queues = [], expired = [], memberQueues = [], warnin
   ];
 }
 
-const resetOffsets = (group, topics) => ({
-  title: say('Reset the offsets of {g}', '重置 {g} 的位点', { g: group }), text: L('You do not need to stop the consumers.', '消费者不必停止。'),
+const PARTITIONS_SHOWN = 200;
+
+/** Shows the offsets of a Kafka consumer group. `queues` is sorted by descending lag. */
+function partitionsSection(queues) {
+  const title = L('Partitions', '分区'), shown = queues.slice(0, PARTITIONS_SHOWN).sort((x, y) => x.topic.localeCompare(y.topic) || x.queueId - y.queueId);
+  return section(title, 12, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Partition', zh: '分区', num: true }, { en: 'Committed offset', zh: '已提交位点', num: true }, { en: 'End offset', zh: '末尾位点', num: true }, { en: 'Lag', zh: '堆积', num: true }],
+    shown.map(q => [name(q.topic), String(q.queueId), q.noCommittedOffset ? noValue() : String(q.baseOffset), String(q.maxOffset), q.noCommittedOffset ? L('unknown', '未知') : n(q.lag)]), title),
+  queues.some(q => q.noCommittedOffset) && h('p.small', {}, L('Messages in a partition without a committed offset are not lag, but retention counts them as unread.', '没有已提交位点的分区中的消息不计入堆积，但保留策略仍将其视为未读。')),
+  queues.length > shown.length && h('p.small', {}, L(`Showing the ${shown.length} of ${queues.length} partitions with the highest lag.`, `${queues.length} 个分区中堆积最多的 ${shown.length} 个。`)));
+}
+
+const resetOffsets = (group, topics, usesKafka) => ({
+  title: say('Reset the offsets of {g}', '重置 {g} 的位点', { g: group }), text: usesKafka ? L('Stop the Kafka consumers first.', '请先停止 Kafka 消费者。') : L('You do not need to stop the consumers.', '消费者不必停止。'),
   fields: [{ key: 'topic', label: L('Topic', '主题'), options: topics.map(t => [t, t]) }, { key: 'to', label: L('Reset to', '重置到'), options: [['--to-earliest', L('earliest (redeliver all messages)', '最早（重新投递全部消息）')], ['1h', L('1 h ago (skip older messages)', '跳过 1 小时以前的')], ['--to-latest', L('latest (skip all messages)', '最新（跳过全部消息）')]] }],
   dry: true,
   command: v => (v.to === '1h' ? ['argosy', 'group', 'skip', '--older-than', '1h', ...positional(group, v.topic)] : ['argosy', 'group', 'seek', v.to, ...positional(group, v.topic)]),
@@ -238,7 +249,7 @@ const resetOffsets = (group, topics) => ({
 });
 
 const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resource), query, resource, ['argosy', 'group', 'describe', ...positional(resource)], a => {
-  const d = a.group, f = a.figures, hours = query.get('hours') === '24' ? 24 : 2;
+  const d = a.group, f = a.figures, kafka = d.usesOnlyKafka, hours = query.get('hours') === '24' ? 24 : 2;
   const title = { up: ['groups', L('Consumer groups', '消费组')], title: resource, cli: ['argosy', 'group', 'describe', ...positional(resource)] };
   if (!f) return pageHeader({ ...title, sentence: L('This consumer group is new. Its metrics will appear shortly.', '该组刚刚创建，稍后显示数据。') });
   const sentences = {
@@ -262,19 +273,19 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
     : f.state === 'GROWS' ? { seconds: 2400, value: f.lag - net * 2400, text: end => L(`in ${duration(end.millis / 1000)}: ${big(end.value)}`, `${duration(end.millis / 1000)}后：${big(end.value)}`), kind: 'late' } : null;
   const queues = [...(d.queues || [])].sort((x, y) => y.lag - x.lag), most = Math.max(...queues.map(q => q.lag), 1);
   return [
-    pageHeader({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actionButton(L('Resume', '恢复'), () => resume(resource)) : actionButton(L('Pause', '暂停'), () => pause(resource)), f.topics.length > 0 && actionButton(L('Reset offsets', '重置位点'), () => resetOffsets(resource, f.topics)),
-      d.priorityFactor !== undefined && actionButton(L('Change settings', '修改设置'), () => alterGroup(d))] }),
+    pageHeader({ ...title, sentence: sentences[f.state](), acts: [f.state === 'PAUSED' ? actionButton(L('Resume', '恢复'), () => resume(resource)) : !d.usesKafka && actionButton(L('Pause', '暂停'), () => pause(resource)), f.topics.length > 0 && actionButton(L('Reset offsets', '重置位点'), () => resetOffsets(resource, f.topics, d.usesKafka)),
+      d.priorityFactor !== undefined && !kafka && actionButton(L('Change settings', '修改设置'), () => alterGroup(d))] }),
     a.reasons.length > 0 && section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Diagnosis', '诊断')), command('argosy', 'group', 'explain', ...positional(resource))), h('ol.reasons', {}, a.reasons.map(r => diagnosisItem(resource, r)))),
-    section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Lag', '堆积')), h('p.small', {}, L('Unacknowledged messages. A dashed line is a forecast.', '未确认的消息数，虚线为预测。')),
+    section(null, 12, h('div.bar-head', {}, h('h2', {}, L('Lag', '堆积')), h('p.small', {}, kafka ? L('Messages after the committed offsets. A dashed line is a forecast.', '已提交位点之后的消息数，虚线为预测。') : L('Unacknowledged messages. A dashed line is a forecast.', '未确认的消息数，虚线为预测。')),
       h('div.segments', { role: 'group', 'aria-label': L('Time range', '时间范围') }, [2, 24].map(each => h('a', { href: link('groups', resource, { hours: each }), 'aria-current': each === hours ? 'true' : null }, L(`${each} h`, `${each} 小时`))))),
       lagChart(a.past, a.stepMillis, future, ['GROWS', 'STANDS', 'NO_CONSUMER'].includes(f.state), L(`Current lag: ${n(f.lag)}`, `当前堆积 ${n(f.lag)} 条`))),
-    figures([[L('Produced/s', '生产/秒'), rate(f.arriving)], [L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), oldestAge(f), f.lateInSeconds > 0 ? L(`will reach ${duration(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${duration(f.lateSeconds)}`) : null], [L('In flight', '处理中'), n(f.inFlight)],
+    figures([d.usesKafka && [L('Protocol', '协议'), kafka ? 'Kafka' : L('Kafka and others', 'Kafka 及其他')], [L('Produced/s', '生产/秒'), rate(f.arriving)], [kafka ? L('Committed/s', '提交/秒') : L('Acked/s', '确认/秒'), rate(f.taking), f.taking > 0 && f.clients > 1 ? L(`${rate(f.taking / f.clients)} per consumer`, `每个消费者 ${rate(f.taking / f.clients)}`) : null], [L('Oldest message', '最早的消息'), oldestAge(f), f.lateInSeconds > 0 ? L(`will reach ${duration(f.lateSeconds)} at ${clock(now + f.lateInSeconds * 1000)}`, `${clock(now + f.lateInSeconds * 1000)} 将达到 ${duration(f.lateSeconds)}`) : null], !kafka && [L('In flight', '处理中'), n(f.inFlight)],
       f.pendingRetries > 0 && [L('Pending retries', '等待重试'), n(f.pendingRetries), L('of remoting consumers', '来自 Remoting 消费者')],
-      [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', resource) }, n(f.deadLetters)) : n(f.deadLetters), L(`up to ${d.attempts} delivery ${one(d.attempts, 'attempt', 'attempts')}`, `每条最多投递 ${d.attempts} 次`)]]),
-    section(L('Consumers', '消费者'), 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, { en: 'Delivered/s', zh: '投递/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Consumers', '消费者')) : h('p', {}, f.state === 'UNKNOWN' ? L('Unknown.', '未知。') : L('No consumers are connected.', '没有。')),
-      d.clients.length > 0 && h('p.small', {}, L('Deliveries include prefetched and retried messages, so they can exceed Acked/s.', '投递数包括预取和重试的消息，因此可能高于确认数。')),
+      (!kafka || f.deadLetters > 0) && [L('Dead letters', '死信'), f.deadLetters ? h('a', { href: link('dead', resource) }, n(f.deadLetters)) : n(f.deadLetters), !kafka && L(`up to ${d.attempts} delivery ${one(d.attempts, 'attempt', 'attempts')}`, `每条最多投递 ${d.attempts} 次`)]]),
+    section(L('Consumers', '消费者'), d.usesKafka ? 12 : 5, d.clients.length ? table([{ en: 'Client', zh: '客户端', wide: true }, kafka ? { en: 'Committed/s', zh: '提交/秒', num: true } : { en: 'Delivered/s', zh: '投递/秒', num: true }], d.clients.slice(0, 12).map(c => [name(c, link('clients', '', { find: c })), rate(a.members?.[c])]), L('Consumers', '消费者')) : h('p', {}, f.state === 'UNKNOWN' ? L('Unknown.', '未知。') : L('No consumers are connected.', '没有。')),
+      d.clients.length > 0 && !kafka && h('p.small', {}, L('Deliveries include prefetched and retried messages, so they can exceed Acked/s.', '投递数包括预取和重试的消息，因此可能高于确认数。')),
       d.clients.length > 12 && h('p.small', {}, h('a', { href: link('clients', '', { find: resource }) }, L(`All ${d.clients.length}`, `全部 ${d.clients.length} 个`)))),
-    section(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Committed offset', zh: '已提交位点', num: true, less: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, String(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
+    d.usesKafka ? partitionsSection(queues) : section(L('Queues', '队列'), 7, table([{ en: 'Queue', zh: '队列', wide: true }, { en: 'Committed offset', zh: '已提交位点', num: true, less: true }, { en: 'Lag', zh: '堆积', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 12).map(q => [`${q.topic} ${q.queueId}`, String(q.baseOffset), n(q.lag), bar(q.lag / most, n(q.lag))]), L('Queues', '队列')),
       queues.length > 12 && h('p.small', {}, L(`Showing the 12 of ${queues.length} queues with the highest lag.`, `${queues.length} 个队列中堆积最多的 12 个。`))),
     deliverySections(d),
   ];
