@@ -51,17 +51,21 @@ setup_promtool() {
   rm prometheus_*.deb
 }
 
-# from_debian PACKAGE PROGRAM_DIRECTORY REGEX: only unpacks the package, and the libraries that a base system lacks.
-from_debian() (
-  if has "$1" || [ -x "$tools/$1/$2/$1" ]; then return 0; fi
+# unpack_debian TOOL REGEX PACKAGE...: only unpacks the packages, and those of their dependencies that match.
+unpack_debian() (
   mkdir -p "$tools/$1"
   cd "$tools/$1"
-  apt-cache show "$1" >/dev/null || { [ "$(id -u)" = 0 ] && apt-get update; }
+  apt-cache show "$3" >/dev/null || { [ "$(id -u)" = 0 ] && apt-get update; }
   # shellcheck disable=SC2046
-  apt-get download "$1" $(apt-cache depends --recurse --important "$1" | grep -E "^lib($3)")
+  apt-get download "${@:3}" $(apt-cache depends --recurse --important "${@:3}" | grep -E "^$2")
   for package in *.deb; do dpkg-deb -x "$package" .; done
   rm -- *.deb
 )
+
+# from_debian PACKAGE PROGRAM_DIRECTORY REGEX: unpacks a missing program, and the libraries that a base system lacks.
+from_debian() {
+  has "$1" || [ -x "$tools/$1/$2/$1" ] || unpack_debian "$1" "lib($3)" "$1"
+}
 
 setup_haproxy() {
   from_debian haproxy usr/sbin 'lua|opentracing|jemalloc'
@@ -133,6 +137,8 @@ setup_kafka_clients() {
   from_maven kafka-frameworks "$sources/frameworks/pom.xml"
   from_npm kafkajs "$sources/node"
   from_debian kcat usr/bin 'rdkafka|yajl|avro|jansson|snappy'
+  [ -e "$tools/sarama/installed" ] || unpack_debian sarama golang golang-go golang-github-shopify-sarama-dev
+  touch "$tools/sarama/installed"
   local python=$tools/kafka-python packages=(python-confluent-kafka=2.14.0 kafka-python=2.3.0 python-snappy lz4 zstandard)
   [ "$(cat "$python/installed" 2>/dev/null)" != "${packages[*]}" ] || return 0
   create_conda_environment "$python" "${packages[@]}"

@@ -5,12 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
  * Applications with unmodified Kafka clients, which print their observations as {@code > label: value}. Each uses a
- * topic of its own name, which the broker auto-creates with two partitions, and reads {@link #FOREIGN_TOPIC}.
+ * topic of its own name, and most read {@link #FOREIGN_TOPIC}. Both brokers keep their defaults for topics.
  * {@code -Dargosy.scenarios=REGEX} selects some of them.
  */
 final class KafkaApplications {
@@ -18,6 +20,9 @@ final class KafkaApplications {
 
     /** Has the messages "first" and "second", which another client has sent. */
     static final String FOREIGN_TOPIC = "foreign";
+
+    /** These let the broker create their topic. The others need two partitions. */
+    private static final Set<String> AUTO_CREATING = Set.of("defaults", "sarama", "spring");
 
     private KafkaApplications() {}
 
@@ -30,6 +35,8 @@ final class KafkaApplications {
                         "kcat",
                         "kafka-python",
                         "kafkajs",
+                        "sarama",
+                        "defaults",
                         "spring",
                         "tools")
                 .filter(name -> name.matches(System.getProperty("argosy.scenarios", ".*")));
@@ -41,6 +48,8 @@ final class KafkaApplications {
             case "kcat" -> KafkaPrograms.kcat("kcat.sh");
             case "kafka-python" -> KafkaPrograms.python("with_kafka_python.py");
             case "kafkajs" -> KafkaPrograms.kafkaJs("application.js");
+            case "sarama" -> KafkaPrograms.sarama("application.go");
+            case "defaults" -> KafkaPrograms.java(KafkaPrograms.NEWEST_JAVA_CLIENT, "java/Defaults.java", "Defaults");
             case "spring" -> KafkaPrograms.java(name, "spring/Shop.java", "shop.Shop");
             case "tools" -> KafkaPrograms.tools();
             default -> KafkaPrograms.java(name, "java/Application.java", "Application");
@@ -48,7 +57,7 @@ final class KafkaApplications {
     }
 
     static Observations run(String name, String broker, String bootstrapServers, Path workingDirectory)
-            throws IOException, InterruptedException {
+            throws IOException, InterruptedException, ExecutionException {
         Path logs = KafkaPrograms.logDirectory("applications-on-" + broker);
         Path output = logs.resolve(name + ".out");
         ProcessBuilder program = program(name)
@@ -56,6 +65,9 @@ final class KafkaApplications {
                 .redirectOutput(output.toFile())
                 .redirectError(logs.resolve(name + ".err").toFile());
         program.command().addAll(List.of(bootstrapServers, name));
+        if (!AUTO_CREATING.contains(name)) {
+            KafkaTopics.create(bootstrapServers, name, 2);
+        }
         List<String> lines = new ArrayList<>();
         Process process = program.start();
         try {

@@ -27,7 +27,7 @@ class KafkaApplicationsIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = TestCluster.start("kafka-applications", Map.of("ARGOSY_TOPIC_QUEUES", "2"));
+        cluster = TestCluster.start("kafka-applications", Map.of());
         sendForeignMessages();
     }
 

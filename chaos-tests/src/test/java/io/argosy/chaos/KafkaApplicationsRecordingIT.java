@@ -17,7 +17,7 @@ class KafkaApplicationsRecordingIT {
 
     @BeforeAll
     static void start() throws Exception {
-        kafka = ApacheKafka.start("kafka-applications-recording", "num.partitions=2");
+        kafka = ApacheKafka.start("kafka-applications-recording");
         for (String value : List.of("first", "second")) {
             KafkaTopics.send(kafka.bootstrapServers(), KafkaApplications.FOREIGN_TOPIC, value);
         }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,6 +45,20 @@ final class KafkaPrograms {
     static ProcessBuilder kafkaJs(String script) {
         ProcessBuilder program = new ProcessBuilder("node", SOURCES + "/node/" + script);
         program.environment().put("NODE_PATH", installed("kafkajs") + "/node_modules");
+        return program;
+    }
+
+    static ProcessBuilder sarama(String source) {
+        Path unpacked = installed("sarama");
+        ProcessBuilder program = new ProcessBuilder(
+                unpacked + "/usr/bin/go", "run", SOURCES + "/go/common.go", SOURCES + "/go/" + source);
+        program.environment()
+                .putAll(Map.of(
+                        "GOROOT", unpacked + "/usr/lib/go",
+                        "GOPATH", unpacked + "/usr/share/gocode",
+                        "GOCACHE", unpacked + "/cache",
+                        "GO111MODULE", "off",
+                        "CGO_ENABLED", "0"));
         return program;
     }
 

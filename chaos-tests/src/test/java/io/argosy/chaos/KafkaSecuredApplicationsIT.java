@@ -87,6 +87,7 @@ class KafkaSecuredApplicationsIT {
         "kcat, SCRAM-SHA-256, SASL authentication error",
         "kafka-python, SCRAM-SHA-512, SaslAuthenticationFailedError",
         "kafka-python, PLAIN, SaslAuthenticationFailedError",
+        "sarama, PLAIN, SASL Authentication failed",
         "kafkajs, SCRAM-SHA-256, KafkaJSSASLAuthenticationError",
         "kafkajs, PLAIN, KafkaJSSASLAuthenticationError"
     })
@@ -97,6 +98,7 @@ class KafkaSecuredApplicationsIT {
             case "librdkafka" -> KafkaPrograms.python("secured_librdkafka.py");
             case "kcat" -> KafkaPrograms.kcat("secured-kcat.sh");
             case "kafka-python" -> KafkaPrograms.python("secured_kafka_python.py");
+            case "sarama" -> KafkaPrograms.sarama("secured.go");
             case "kafkajs" -> KafkaPrograms.kafkaJs("secured.js");
             default -> KafkaPrograms.java(client, "java/Secured.java", "Secured");
         };
@@ -116,7 +118,7 @@ class KafkaSecuredApplicationsIT {
                 .isTrue();
         assertThat(Files.readString(log(topic + ".out")))
                 .contains("> received: hello\n")
-                .containsPattern("(?i)> foreign topic: .*topic.?authorization")
+                .containsPattern("(?i)> foreign topic: .*(topic.?authorization|not authorized to access this topic)")
                 .containsPattern("> wrong password: .*" + loginError);
         assertThat(committedRecords(topic)).isEqualTo(1);
     }

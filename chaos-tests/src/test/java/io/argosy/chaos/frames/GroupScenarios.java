@@ -48,6 +48,8 @@ final class GroupScenarios {
         attempt.accept("name with dots", join -> join.setGroupId("shop.billing"));
         attempt.accept("name with a space", join -> join.setGroupId("a b"));
         attempt.accept("name of 200 characters", join -> join.setGroupId("n".repeat(200)));
+        attempt.accept("name of 256 characters", join -> join.setGroupId("n".repeat(256)));
+        attempt.accept("name with an asterisk", join -> join.setGroupId("a*"));
         for (int millis : List.of(SHORTEST_SESSION_MILLIS - 1, SHORTEST_SESSION_MILLIS, 1_800_000, 1_800_001)) {
             attempt.accept("session of " + millis + " ms", join -> join.setSessionTimeoutMs(millis));
         }
