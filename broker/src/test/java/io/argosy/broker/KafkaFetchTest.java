@@ -339,7 +339,11 @@ final class KafkaFetchTest {
                 .setName("failing")
                 .setCreate(true)
                 .build());
-        admin.seekGroup(SeekGroupRequest.newBuilder().setGroup("failing").setTopic("redriven").setOffset(0).build());
+        admin.seekGroup(SeekGroupRequest.newBuilder()
+                .setGroup("failing")
+                .setTopic("redriven")
+                .setOffset(0)
+                .build());
         for (int offset = 0; offset < 2; offset++) {
             admin.buryMessage(BuryMessageRequest.newBuilder()
                     .setGroup("failing")

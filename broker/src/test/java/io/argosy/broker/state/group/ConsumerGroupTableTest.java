@@ -106,7 +106,8 @@ class ConsumerGroupTableTest {
 
         assertThat(view.clientIds()).containsExactly("me");
         assertThat(view.queues())
-                .containsExactly(new ConsumerGroupViews.QueueView(3, 5, 10, 2, 3, 88, OptionalLong.empty(), 0, 100, false));
+                .containsExactly(
+                        new ConsumerGroupViews.QueueView(3, 5, 10, 2, 3, 88, OptionalLong.empty(), 0, 100, false));
     }
 
     @Test

@@ -341,7 +341,16 @@ class AccessTableTest {
         assertThat(AccessPermission.parse(Action.PUBLISH, "topic:*").resourceText())
                 .isEqualTo("topic:*");
         for (String wrong : new String[] {
-            "group:a ", "group:*a", "orders", "topic:", "topic:a b", "topic:a*b", "queue:a", "", "topic:%DLQ%billing", "topic:%DLQ%*"
+            "group:a ",
+            "group:*a",
+            "orders",
+            "topic:",
+            "topic:a b",
+            "topic:a*b",
+            "queue:a",
+            "",
+            "topic:%DLQ%billing",
+            "topic:%DLQ%*"
         }) {
             assertThatThrownBy(() -> AccessPermission.parse(Action.SUBSCRIBE, wrong))
                     .as(wrong)

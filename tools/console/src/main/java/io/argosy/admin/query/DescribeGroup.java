@@ -38,8 +38,8 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     /** @param hasMultipleBrokerGroups whether several broker groups have the consumer group */
     public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean hasMultipleBrokerGroups) {
 
-        Optional<Long> ifCommitted(long value) {
-            return queue.getNoCommittedOffset() ? Optional.empty() : Optional.of(value);
+        String ifCommitted(long value) {
+            return queue.getNoCommittedOffset() ? "-" : Long.toString(value);
         }
 
         /** Returns the age of the oldest unacknowledged message; empty unless the queue is a priority level. */
