@@ -69,9 +69,10 @@ chosen_collector() {
   done
 }
 
+# The exit code is no proof, because OpenJ9 ignores unknown -XX options.
 has_shenandoah() (
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-  "$java" -XX:+UseShenandoahGC -Xmx32m -version >/dev/null 2>&1
+  "$java" -XX:+UseShenandoahGC -Xmx32m -Xlog:gc -version 2>&1 | grep 'Using Shenandoah' >/dev/null
 )
 
 # The flag exists only on Linux, and only this mode of the kernel needs it.

@@ -3,6 +3,7 @@ package io.argosy.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -35,6 +36,13 @@ final class JvmFlagsTest {
 
         assertThat(shell.waitFor()).as(output).isZero();
         assertThat(output).containsPattern("Using (" + collector + ")");
+    }
+
+    @Test
+    void jvmThatIgnoresUnknownOptionsIsNotAssumedToHaveShenandoah() throws Exception {
+        String script = ". ../../scripts/jvm.sh; java=true; has_shenandoah";
+
+        assertThat(new ProcessBuilder("sh", "-c", script).start().waitFor()).isOne();
     }
 
     @ParameterizedTest
