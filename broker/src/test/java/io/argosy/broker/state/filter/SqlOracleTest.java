@@ -148,7 +148,8 @@ class SqlOracleTest {
     }
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, LongRun.ENABLED ? 3 : 1);
+        long first = Long.getLong("argosy.firstSeed", 1);
+        return LongStream.range(first, first + (LongRun.ENABLED ? 3 : 1));
     }
 
     private static boolean evaluate(SqlParser.Condition condition, Map<String, String> message) {

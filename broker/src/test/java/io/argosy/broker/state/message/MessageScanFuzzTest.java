@@ -31,7 +31,7 @@ class MessageScanFuzzTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void scannerMatchesTheProtobufParser(long seed) {
-        Random random = new Random(seed);
+        Random random = new Random(Long.getLong("argosy.firstSeed", 1) - 1 + seed);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         for (int i = 0; i < 4000; i++) {
             Message message = randomMessage(random);
@@ -51,7 +51,7 @@ class MessageScanFuzzTest {
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14, 15})
     void inputAcceptedByTheScannerParsesIdentically(long seed) throws InvalidProtocolBufferException {
-        Random random = new Random(seed);
+        Random random = new Random(Long.getLong("argosy.firstSeed", 1) - 1 + seed);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         int accepted = 0;
         int inputs = LongRun.ENABLED ? 20_000 : 4_000;

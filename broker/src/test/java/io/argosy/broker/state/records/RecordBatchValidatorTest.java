@@ -42,7 +42,7 @@ class RecordBatchValidatorTest {
     private static final List<RecordCodec> COMPRESSING =
             List.of(RecordCodec.GZIP, RecordCodec.SNAPPY, RecordCodec.LZ4, RecordCodec.ZSTD);
 
-    private final Random random = new Random(1);
+    private final Random random = new Random(Long.getLong("argosy.firstSeed", 1));
 
     @Test
     void readsTheBatchesOfKafkasJavaClientInEveryCodec() {
