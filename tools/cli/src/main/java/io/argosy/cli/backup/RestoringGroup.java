@@ -31,7 +31,11 @@ record RestoringGroup(String name, List<Replica> replicas) {
      *
      * @param response the replica's status; empty if the replica is unreachable
      */
-    record Replica(String group, String address, Optional<DescribeReplicaResponse> response, String failure) {
+    record Replica(
+            String group,
+            String address,
+            Optional<DescribeReplicaResponse> response,
+            Optional<CommandFailure> failure) {
 
         Optional<RestoreInfo> restoreInfo() {
             return response.filter(DescribeReplicaResponse::hasRestore).map(DescribeReplicaResponse::getRestore);
@@ -53,8 +57,10 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
 
         String problem() {
-            return ControlCharEscaper.escape(
-                    restoreInfo().map(RestoreInfo::getProblem).orElse(failure));
+            return ControlCharEscaper.escape(restoreInfo()
+                    .map(RestoreInfo::getProblem)
+                    .or(() -> failure.map(CommandFailure::getMessage))
+                    .orElse(""));
         }
 
         private Optional<RestoreInfo> activeReplay() {
@@ -125,11 +131,10 @@ record RestoringGroup(String name, List<Replica> replicas) {
                             .flatMap(group -> group.replicas.stream())
                             .anyMatch(member -> member.address.equals(replica.address));
             if (!known) {
-                // If the replica was unreachable, this repeated request throws the real error, with its exit code.
-                admin.describeReplicaAt(replica.address);
-                throw CommandFailure.rejected("the broker at " + replica.address + " is not being restored. Check that"
-                        + " --admin names the standby or the restored cluster, not the primary. A restore needs"
-                        + " restore.from and empty data directories on all replicas of the broker group");
+                throw replica.failure.orElseGet(() -> CommandFailure.rejected(
+                        "the broker at " + replica.address + " is not being restored. Check that"
+                                + " --admin names the standby or the restored cluster, not the primary. A restore needs"
+                                + " restore.from and empty data directories on all replicas of the broker group"));
             }
         }
         groups.sort(Comparator.comparing(RestoringGroup::name));
@@ -160,9 +165,10 @@ record RestoringGroup(String name, List<Replica> replicas) {
     private static List<Replica> queryReplicas(AdminClient admin, String group, List<String> addresses) {
         return ParallelRequests.start(addresses, address -> {
                     try {
-                        return new Replica(group, address, Optional.of(admin.describeReplicaAt(address)), "");
+                        return new Replica(
+                                group, address, Optional.of(admin.describeReplicaAt(address)), Optional.empty());
                     } catch (CommandFailure e) {
-                        return new Replica(group, address, Optional.empty(), e.getMessage());
+                        return new Replica(group, address, Optional.empty(), Optional.of(e));
                     }
                 })
                 .stream()

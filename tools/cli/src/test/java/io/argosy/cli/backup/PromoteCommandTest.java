@@ -21,6 +21,7 @@ import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -54,6 +55,7 @@ final class PromoteCommandTest {
     private final Queue<Integer> replayPercents = new ConcurrentLinkedQueue<>();
 
     private final AtomicBoolean promoted = new AtomicBoolean();
+    private final AtomicBoolean starting = new AtomicBoolean();
 
     /** The result of the checks in each broker group. Without any, there is one broker of a version without checks. */
     private final List<CheckResult> checkResults = new ArrayList<>();
@@ -135,6 +137,13 @@ final class PromoteCommandTest {
     }
 
     @Test
+    void waitsForAReplicaThatIsStillStarting() throws IOException {
+        starting.set(true);
+
+        runPromoteWithTakeOver(PROPOSED_PROMOTION).assertSucceeded();
+    }
+
+    @Test
     void printsReplayProgressWhileWaiting() throws IOException {
         replayPercents.addAll(List.of(10, 10, 70));
 
@@ -170,6 +179,10 @@ final class PromoteCommandTest {
             @Override
             public void describeReplica(
                     DescribeReplicaRequest request, StreamObserver<DescribeReplicaResponse> caller) {
+                if (starting.getAndSet(false)) {
+                    caller.onError(Status.UNAVAILABLE.asException());
+                    return;
+                }
                 var replica = DescribeReplicaResponse.newBuilder()
                         .setStatus(OK)
                         .setGroupName("g" + (group + 1))
