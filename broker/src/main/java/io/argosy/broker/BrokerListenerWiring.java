@@ -169,6 +169,7 @@ final class BrokerListenerWiring {
         BrokerRoutes ownRoutes = new BrokerRoutes(
                 config.group(),
                 () -> replica.node.status().groupUuid(),
+                () -> replica.node.status().term(),
                 leader.leadership(),
                 this::replicas,
                 state.topics(),

@@ -164,14 +164,14 @@ final class KafkaFetchTest {
     }
 
     @Test
-    void batchesFromDiskDifferOnlyInTheirOffsetAndHaveNoEpoch() {
+    void batchesFromDiskDifferOnlyInTheirOffsetAndEpoch() {
         Uuid id = createTopic(cluster.broker(1), "old");
         List<ByteBuffer> expected = new ArrayList<>();
         for (int queueId = 0; queueId < 4; queueId++) {
             TestRecordBatch batch = TestRecordBatch.of(Integer.toString(queueId).repeat(200_000));
             publish(cluster.broker(1), "old", queueId, TestRecordBatch.of("a", "b"));
             publish(cluster.broker(1), "old", queueId, batch);
-            expected.add(batch.bytes().putLong(0, 2).putInt(12, -1));
+            expected.add(batch.bytes().putLong(0, 2).putInt(12, 1));
         }
 
         try (var client = connect(cluster.broker(1))) {
@@ -194,7 +194,7 @@ final class KafkaFetchTest {
             assertThat(LongStream.of(10, 11, 31, -1, -2, -3)
                             .mapToObj(time -> offsetOf(client.call(listOffsets("timed", time), 7)))
                             .toList())
-                    .allMatch(found -> found.errorCode() == 0 && found.leaderEpoch() == -1)
+                    .allMatch(found -> found.errorCode() == 0 && found.leaderEpoch() == (found.offset() < 0 ? -1 : 1))
                     .map(found -> found.offset() + "@" + found.timestamp())
                     .containsExactly("0@10", "1@30", "-1@-1", "3@-1", "0@-1", "1@30");
         }

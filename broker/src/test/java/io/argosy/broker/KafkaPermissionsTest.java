@@ -174,9 +174,9 @@ final class KafkaPermissionsTest {
     @ParameterizedTest
     @CsvSource({
         "GRANTED_ACTION_PUBLISH, Metadata Produce",
-        "GRANTED_ACTION_SUBSCRIBE, Metadata Fetch ListOffsets OffsetFetch OffsetCommit Heartbeat",
-        "GRANTED_ACTION_DESCRIBE, Metadata ListOffsets OffsetFetch",
-        "GRANTED_ACTION_MANAGE, Metadata ListOffsets OffsetFetch"
+        "GRANTED_ACTION_SUBSCRIBE, Metadata Fetch ListOffsets OffsetForLeaderEpoch OffsetFetch OffsetCommit Heartbeat",
+        "GRANTED_ACTION_DESCRIBE, Metadata ListOffsets OffsetForLeaderEpoch OffsetFetch",
+        "GRANTED_ACTION_MANAGE, Metadata ListOffsets OffsetForLeaderEpoch OffsetFetch"
     })
     void eachPermissionAllowsOnlyItsRequests(GrantedAction action, String allowed) {
         String name = "only" + action.getNumber();
@@ -190,6 +190,7 @@ final class KafkaPermissionsTest {
                                     ApiMessageType.PRODUCE,
                                     ApiMessageType.FETCH,
                                     ApiMessageType.LIST_OFFSETS,
+                                    ApiMessageType.OFFSET_FOR_LEADER_EPOCH,
                                     ApiMessageType.OFFSET_FETCH,
                                     ApiMessageType.OFFSET_COMMIT,
                                     ApiMessageType.HEARTBEAT)

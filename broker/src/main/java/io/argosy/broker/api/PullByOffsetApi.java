@@ -52,7 +52,7 @@ public interface PullByOffsetApi {
      * @param error why there are no messages: {@code MESSAGE_NOT_FOUND} if none arrived in time,
      *     {@code OFFSET_NOT_FOUND} if the offset is out of range, or {@code PRECONDITION_FAILED} if the offset belongs
      *     to a deleted topic of the same name. A RocketMQ remoting consumer gets {@code OFFSET_NOT_FOUND} in the last
-     *     case too.
+     *     case too, and {@code PRECONDITION_FAILED} if a restore may have undone the offset.
      */
     record PullResult(List<DeliveredMessage> messages, long nextOffset, Optional<BrokerError> error) {
 

@@ -14,6 +14,9 @@ import java.util.Optional;
 public interface RecordReader {
     Session openSession();
 
+    /** Returns the epoch of all offsets that this leader reports, or -1. Only a restore or a forced recovery changes it. */
+    int historyEpoch();
+
     /** The requests of one connection. A request may start only after the previous one has ended. */
     interface Session extends AutoCloseable {
         /**
@@ -71,8 +74,20 @@ public interface RecordReader {
         HIGHEST_TIME
     }
 
-    /** @param timeMillis used only for {@link Target#TIME}, and then not negative */
-    record OffsetQuery(QueueName queue, Target target, long timeMillis) {}
+    /**
+     * @param timeMillis used only for {@link Target#TIME}, and then not negative
+     * @param epoch used only for {@link Target#END}: the {@link #historyEpoch} whose end is wanted, or -1 for the current one
+     */
+    record OffsetQuery(QueueName queue, Target target, long timeMillis, int epoch) {
+
+        public OffsetQuery(QueueName queue, Target target, long timeMillis) {
+            this(queue, target, timeMillis, -1);
+        }
+
+        public static OffsetQuery endOfEpoch(QueueName queue, int epoch) {
+            return new OffsetQuery(queue, Target.END, -1, epoch);
+        }
+    }
 
     /**
      * @param offset -1 if no message matches

@@ -17,6 +17,7 @@ import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
 import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
 import io.argosy.broker.leader.consume.ProgressLog;
 import io.argosy.broker.leader.consume.RecordReadService;
+import io.argosy.broker.leader.consume.RestoredOffsetGuard;
 import io.argosy.broker.leader.coordinator.GroupCoordinator;
 import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -226,11 +227,14 @@ public final class LeaderWiring {
         service.offsetGuard().setReplicator(metadataReplicator);
         var consumeModes =
                 new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock);
+
+        service.setRestoreGuard(new RestoredOffsetGuard(state, metadataReplicator, clock));
         noEffectExplainer = new NoEffectCommandExplainer(
                 clients, remotingGroupCoordinator.registry(), state.consumerGroups(), consumeModes);
         groupCoordinator = new GroupCoordinator(
                 new ProgressLog(service),
                 state.features(),
+                state.restores().points(),
                 clients,
                 noEffectExplainer::onUsedOnlyByKafkaConsumers,
                 noEffectExplainer::mayHaveNonKafkaConsumers);
@@ -362,6 +366,7 @@ public final class LeaderWiring {
                 service.pulls(),
                 new RecordReadService(
                         state.queues(),
+                        state.restores().points(),
                         loader,
                         topicAccess,
                         leadership,

@@ -29,6 +29,7 @@ import io.argosy.proto.v1.PromotionCheck;
 import io.argosy.proto.v1.PromotionReport;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.wire.route.DescribeClusterService;
+import io.argosy.wire.route.HistoryTerms;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,23 +51,6 @@ record Promoter(
         RestoreAgreement agreement,
         BackupReplayer replayer,
         ReplicaInspector inspector) {
-
-    /**
-     * The first Raft term of a restored broker group is this much higher than the highest term in the backup. The
-     * original group may have reached higher terms than the backup shows. Receipt handles contain the term, and all
-     * handles of the original group must count as older than the new ones.
-     */
-    private static final long TERM_INCREMENT = 1 << 16;
-
-    /**
-     * The bounds of a random shift that is applied to tickets after a restore. A ticket identifies a delayed or
-     * transactional message by its log index, and the shift is added to that index. It is random so that two restores
-     * of one backup do not issue the same tickets. RocketMQ's message IDs have 42 bits for the index, which allows for
-     * about 900 successive restores.
-     */
-    private static final long PENDING_MESSAGE_TICKET_SHIFT_MIN = 1L << 30;
-
-    private static final long PENDING_MESSAGE_TICKET_SHIFT_MAX = 1L << 33;
 
     /** Runs the checks without promoting. */
     PromotionReport dryRunPromotion(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
@@ -231,7 +215,7 @@ record Promoter(
         List<Command> commands = new ArrayList<>();
         commands.add(new MarkRestored(
                 nowMillis,
-                dependencies.random().nextLong(PENDING_MESSAGE_TICKET_SHIFT_MIN, PENDING_MESSAGE_TICKET_SHIFT_MAX),
+                dependencies.random().nextLong(MarkRestored.TICKET_SHIFT_MIN, MarkRestored.TICKET_SHIFT_MAX),
                 takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
         List<LostEntries> lost = checked.replayResult().salvageLoss().lostEntries();
         if (dependencies.config().salvage() || !lost.isEmpty()) {
@@ -267,7 +251,7 @@ record Promoter(
                 .setTerm(Math.max(
                                 end.term(),
                                 checked.backup().map(BackupView::highestTerm).orElse(0L))
-                        + TERM_INCREMENT)
+                        + HistoryTerms.JUMP)
                 .addAllCommands(commands.stream()
                         .map(command -> ByteString.copyFrom(command.encode()))
                         .toList())

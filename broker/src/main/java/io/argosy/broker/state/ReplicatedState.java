@@ -77,7 +77,7 @@ public record ReplicatedState(
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BackupTable backup = new BackupTable(store, features);
         queues.onTrim(backup::onLogTrimmed);
-        RestoreApplier restores = new RestoreApplier(store, progress, backup);
+        RestoreApplier restores = new RestoreApplier(store, progress, backup, queues, features);
         pendingTable.setTicketNumbering(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);
         BrokerStateMachine machine = new BrokerStateMachine(

@@ -257,6 +257,24 @@ final class ClusterScenarios {
         s.ask("ListOffsets, newer", listOffsets(topic, at(LATEST).setCurrentLeaderEpoch(epoch + 1)));
         // One node of Kafka stays in epoch 0. Only its ListOffsets treats -2 as an older epoch.
         s.ask("ListOffsets, older", listOffsets(topic, at(LATEST).setCurrentLeaderEpoch(epoch > 0 ? epoch - 1 : -2)));
+        s.observeEachVersion(
+                ApiKeys.OFFSET_FOR_LEADER_EPOCH, version -> s.call(endOfEpoch(topic, 0, epoch, epoch), version));
+        s.ask("OffsetForLeaderEpoch, newer leader", endOfEpoch(topic, 0, epoch + 1, epoch));
+        s.ask("OffsetForLeaderEpoch, unknown epoch", endOfEpoch(topic, 0, epoch, epoch + 1));
+        s.ask("OffsetForLeaderEpoch, unknown partition", endOfEpoch(topic, 99, epoch, epoch));
+    }
+
+    private static OffsetForLeaderEpochRequestData endOfEpoch(Topic topic, int partition, int current, int wanted) {
+        var query = new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition()
+                .setPartition(partition)
+                .setCurrentLeaderEpoch(current)
+                .setLeaderEpoch(wanted);
+        var request = new OffsetForLeaderEpochRequestData();
+        request.topics()
+                .add(new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic()
+                        .setTopic(topic.name())
+                        .setPartitions(List.of(query)));
+        return request;
     }
 
     static void recreatedTopic(Scenario s) {

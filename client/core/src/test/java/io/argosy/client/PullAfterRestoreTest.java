@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pull consumer reaches a restored broker group before a leader lookup has returned the group's new UUID. */
@@ -26,13 +26,13 @@ final class PullAfterRestoreTest extends LoopbackFixture {
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */
-    private void consumeThenRestoreBrokerGroup(PullConsumer consumer) {
+    private void consumeThenRestoreBrokerGroup(PullConsumer consumer, boolean forcedRecovery) {
         LongStream.range(0, 10).forEach(i -> cluster.publish("t", "m" + i));
         consumer.assign(QUEUE, 0);
         assertThat(client.link().fetchGroupUuid("g1").join()).isNotEmpty();
         assertThat(pollOffsets(consumer, 10)).hasSize(10);
         consumer.commit(QUEUE, 6);
-        cluster.simulateRestoreWithNewUuid();
+        cluster.simulateRestore(forcedRecovery);
         LongStream.range(10, 15).forEach(i -> cluster.publish("t", "m" + i));
         assertThat(consumer.endOffset(QUEUE)).isEqualTo(15);
     }
@@ -47,11 +47,11 @@ final class PullAfterRestoreTest extends LoopbackFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void preRestorePositionIsNotUsedForReading(boolean filtered) {
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void preRestorePositionIsNotUsedForReading(boolean filtered, boolean forcedRecovery) {
         Filter filter = filtered ? Filter.tags("a") : Filter.ALL;
         try (PullConsumer consumer = client.pullConsumer("g").filter(filter).build()) {
-            consumeThenRestoreBrokerGroup(consumer);
+            consumeThenRestoreBrokerGroup(consumer, forcedRecovery);
 
             assertThat(consumer.poll(Duration.ofMillis(400))).isEmpty();
             cluster.advertiseNewGroupUuid();
@@ -62,10 +62,11 @@ final class PullAfterRestoreTest extends LoopbackFixture {
         }
     }
 
-    @Test
-    void preRestorePositionIsNotCommitted() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void preRestorePositionIsNotCommitted(boolean forcedRecovery) {
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
-            consumeThenRestoreBrokerGroup(consumer);
+            consumeThenRestoreBrokerGroup(consumer, forcedRecovery);
 
             assertThatThrownBy(consumer::commit)
                     .isInstanceOf(ArgosyException.Refused.class)

@@ -17,7 +17,9 @@ import io.argosy.raft.node.QuorumLossRecovery.PlanResult.RecoveryPlan;
 import io.argosy.raft.node.QuorumLossRecovery.PlanResult.Rejected;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.DiskReplicaStore;
+import io.argosy.wire.route.HistoryTerms;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,12 +38,14 @@ import java.util.stream.Stream;
  * section 12). It works offline on the data directories of the surviving replicas, and locks them while open. Entries
  * stored only on the failed replicas are lost, even if they were acknowledged.
  *
- * <p>The most up-to-date survivor gets a new log entry, in a new term, with a membership that omits the failed
+ * <p>The most up-to-date survivor gets a new log entry, in a much higher term, with a membership that omits the failed
  * replicas. All survivors store that term. They also increment the recovery epoch, a counter of forced recoveries.
  * Peers and name servers reject replicas with an older epoch, so the failed replicas cannot return. An interrupted
  * recovery must be repeated from the start.
  */
 public final class QuorumLossRecovery implements AutoCloseable {
+
+    private static final int READ_BYTES_MAX = 4 << 20;
 
     private final List<OpenStore> openStores = new ArrayList<>();
 
@@ -244,7 +249,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         }
         List<ReplicaId> retired =
                 Stream.concat(before.retiredIds().stream(), dead.stream()).toList();
-        long term = maxOverSurvivors(SurvivingReplica::term) + 1;
+        long term = maxOverSurvivors(SurvivingReplica::term) + HistoryTerms.JUMP;
         long epoch = maxOverSurvivors(SurvivingReplica::recoveryEpoch) + 1;
         return new RecoveryPlan(
                 source, new Membership(before.groupUuid(), left, learners, retired, before.flush()), term, epoch);
@@ -254,8 +259,30 @@ public final class QuorumLossRecovery implements AutoCloseable {
         return survivors().stream().mapToLong(value).max().orElseThrow();
     }
 
-    /** Executes the plan. The changes are durable on return. */
-    public void execute(RecoveryPlan plan) throws IOException {
+    /** Visits the commands of the kept log that its state machine has not durably applied. The recovery commits them. */
+    public void forEachUnappliedCommand(RecoveryPlan plan, Consumer<ByteBuffer> visitor) throws IOException {
+        long next = Math.max(plan.source().appliedIndex() + 1, plan.source().firstIndex());
+        while (next <= plan.source().lastIndex()) {
+            for (LogEntry entry : sourceStore(plan).log().read(next, READ_BYTES_MAX)) {
+                if (entry.type() == EntryType.COMMAND) {
+                    visitor.accept(entry.payload());
+                }
+                next++;
+            }
+        }
+    }
+
+    private DiskReplicaStore sourceStore(RecoveryPlan plan) {
+        return openStores.get(survivors().indexOf(plan.source())).store;
+    }
+
+    /**
+     * Executes the plan. The changes are durable on return.
+     *
+     * @param commands tell the state machine about the recovery. They precede the membership, so that an interrupted recovery
+     *     cannot take effect without them
+     */
+    public void execute(RecoveryPlan plan, List<ByteBuffer> commands) throws IOException {
         // First make every surviving replica store the new term with a vote for the replica whose log is kept, so that
         // no other leader can be elected in that term.
         HardState state = new HardState(plan.term(), Optional.of(plan.source().id()));
@@ -265,16 +292,17 @@ public final class QuorumLossRecovery implements AutoCloseable {
         for (OpenStore store : openStores) {
             store.store.raiseRecoveryEpoch(plan.recoveryEpoch());
         }
-        for (OpenStore store : openStores) {
-            if (store.survivor.equals(plan.source())) {
-                long index = plan.source().lastIndex() + 1;
-                LogEntry entry = LogEntry.of(
-                        index, plan.term(), EntryType.CONFIG, plan.membership().encode());
-                store.store.log().append(List.of(entry));
-                store.store.log().sync();
-                store.store.runMaintenance();
-            }
+        List<LogEntry> entries = new ArrayList<>();
+        long index = plan.source().lastIndex() + 1;
+        for (ByteBuffer command : commands) {
+            entries.add(LogEntry.of(index++, plan.term(), EntryType.COMMAND, command));
         }
+        entries.add(LogEntry.of(
+                index, plan.term(), EntryType.CONFIG, plan.membership().encode()));
+        DiskReplicaStore source = sourceStore(plan);
+        source.log().append(entries);
+        source.log().sync();
+        source.runMaintenance();
     }
 
     @Override

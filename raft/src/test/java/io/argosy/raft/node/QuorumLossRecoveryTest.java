@@ -11,7 +11,9 @@ import io.argosy.raft.node.QuorumLossRecovery.PlanResult;
 import io.argosy.raft.node.QuorumLossRecovery.SurvivingReplica;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.wire.route.HistoryTerms;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,7 +61,10 @@ class QuorumLossRecoveryTest {
                 assertThat(plan.membership().voters())
                         .singleElement()
                         .satisfies(voter -> assertThat(voter.id()).isEqualTo(Replicas.id(2)));
-                loss.execute(plan);
+                assertThat(plan.term()).isGreaterThan(HistoryTerms.JUMP);
+                List<ByteBuffer> repeated = new ArrayList<>();
+                loss.forEachUnappliedCommand(plan, repeated::add);
+                loss.execute(plan, repeated);
             }
 
             RaftServer last = replicas.start(2);
@@ -67,7 +72,7 @@ class QuorumLossRecoveryTest {
             replicas.skipToFirstElection();
             await().until(() -> last.status().isLeader());
             assertThat(Replicas.propose(last, "new").join()).isInstanceOf(ProposeResult.Committed.class);
-            assertThat(replicas.stateMachine(2).commands()).containsExactly("kept", "new");
+            assertThat(replicas.stateMachine(2).commands()).containsExactly("kept", "kept", "new");
 
             // The other two are a majority of the old membership, and their log diverges from the recovered one.
             replicas.start(1);
@@ -97,7 +102,7 @@ class QuorumLossRecoveryTest {
             try (QuorumLossRecovery loss = open(replicas, behind, ahead)) {
                 PlanResult.RecoveryPlan plan = (PlanResult.RecoveryPlan) loss.plan(dead, Optional.empty());
                 assertThat(plan.source().id()).isEqualTo(Replicas.id(ahead));
-                loss.execute(plan);
+                loss.execute(plan, List.of());
             }
 
             replicas.start(behind);

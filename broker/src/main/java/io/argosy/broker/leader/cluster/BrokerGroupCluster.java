@@ -21,6 +21,7 @@ import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.directory.BrokerGroupDirectory.Listing;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.route.HistoryTerms;
 import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
 import java.time.InstantSource;
@@ -194,8 +195,10 @@ public final class BrokerGroupCluster {
             return CompletableFuture.completedFuture(false);
         }
         UUID uuid = ownUuid().orElseThrow();
-        BrokerGroupDirectory wanted =
-                withOwnListing(uuid, withLocalKnowledge(view().directory().merge(directory)));
+        BrokerGroupDirectory wanted = withOwnListing(
+                uuid,
+                withEpochAfterRestores(
+                        uuid, withLocalKnowledge(view().directory().merge(directory))));
         if (wanted.equals(stored())) {
             return CompletableFuture.completedFuture(true);
         }
@@ -204,6 +207,25 @@ public final class BrokerGroupCluster {
                 new MergeDirectory(dependencies.clock.millis(), uuid, wanted),
                 outcome -> done.complete(outcome.isDone()));
         return done;
+    }
+
+    /** The members of Kafka consumer groups may hold undone offsets of a restored peer, and a new epoch removes them. */
+    private BrokerGroupDirectory withEpochAfterRestores(UUID uuid, BrokerGroupDirectory directory) {
+        return directory
+                .coordinator()
+                .filter(own -> own.uuid().equals(uuid) && hasNewlyRestoredPeer(directory))
+                .map(own -> directory.with(own.withEpoch(own.epoch() + 1)))
+                .orElse(directory);
+    }
+
+    /** Returns whether the directory shows a restore or a forced recovery of a peer that the stored directory lacks. */
+    public boolean hasNewlyRestoredPeer(BrokerGroupDirectory directory) {
+        BrokerGroupDirectory stored = stored();
+        return directory.listings().stream()
+                .filter(this::isPeer)
+                .anyMatch(peer -> HistoryTerms.historyOf(peer.version())
+                        > HistoryTerms.historyOf(
+                                stored.find(peer.uuid()).map(Listing::version).orElse(0L)));
     }
 
     /** A broker group corrects its own listing, so one that was forgotten by mistake joins again. */
@@ -219,6 +241,7 @@ public final class BrokerGroupCluster {
                                 ? 0
                                 : 1))
                 .orElse(0L);
+        version = Math.max(version, state.restores().points().epoch());
         // Running consumers keep their coordinator when the second broker group is added.
         long epoch = state.directory().isEmpty() && state.consumerGroups().hasGenerations() ? FIRST_EPOCH : NO_EPOCH;
         return directory.with(new Listing(uuid, group.name(), Math.max(1, version), removed, epoch, addresses));

@@ -129,6 +129,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final PullService pulls;
     private final StartOffsetResolver startOffsetResolver = new StartOffsetResolver(this);
     private final RecreatedTopicOffsetGuard offsetGuard = new RecreatedTopicOffsetGuard();
+    private volatile Optional<RestoredOffsetGuard> restoreGuard = Optional.empty();
 
     private final DeliverySettingsResolver deliverySettings;
     private final LeaseContext leases;
@@ -349,6 +350,15 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     public RecreatedTopicOffsetGuard offsetGuard() {
         return offsetGuard;
+    }
+
+    /** Call it before the first request. */
+    public void setRestoreGuard(RestoredOffsetGuard guard) {
+        restoreGuard = Optional.of(guard);
+    }
+
+    Optional<RestoredOffsetGuard> restoreGuard() {
+        return restoreGuard;
     }
 
     StartOffsetResolver startOffsetResolver() {

@@ -40,6 +40,9 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             commitStartOfRecreatedTopic(queue, completion);
             return;
         }
+        if (target.usesRemotingProtocol()) {
+            consumeService.restoreGuard().ifPresent(guard -> guard.admitCommit(context, queue, offset));
+        }
         reader.onCommitted(offset);
         consumeService
                 .loop()
@@ -143,6 +146,9 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
 
     private void respondWithOffset(
             CallContext context, GroupQueueKey queue, boolean remoting, Completion<Long> completion) {
+        if (remoting) {
+            consumeService.restoreGuard().ifPresent(guard -> guard.onResumed(context, queue));
+        }
         ConsumerGroupTable groupTable = consumeService.dependencies().groupTable();
         OptionalLong offset = remoting
                 ? groupTable
@@ -183,8 +189,13 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
         }
-        consumeService.runAfterLeadershipConfirmed(
-                completion, () -> completion.complete(offsetOf(query, topic.topicId(), queueId)));
+        consumeService.runAfterLeadershipConfirmed(completion, () -> {
+            long offset = offsetOf(query, topic.topicId(), queueId);
+            consumeService
+                    .restoreGuard()
+                    .ifPresent(guard -> guard.onOffsetReported(context, topic.topicId(), queueId, offset));
+            completion.complete(offset);
+        });
     }
 
     private long offsetOf(OffsetQuery query, int topicId, int queueId) {

@@ -25,6 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -192,6 +193,15 @@ final class PullService implements PullByOffsetApi {
                         min));
                 return;
             }
+            OptionalLong validOffset = offsetAfterRestore();
+            if (validOffset.isPresent()) {
+                memory.release();
+                completion.complete(PullResult.empty(
+                        ErrorCode.PRECONDITION_FAILED,
+                        RestoredOffsetGuard.errorText(requestedOffset),
+                        validOffset.getAsLong()));
+                return;
+            }
             clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
             if (nextOffset > max && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
@@ -222,6 +232,15 @@ final class PullService implements PullByOffsetApi {
                             }
                         });
             }
+        }
+
+        private OptionalLong offsetAfterRestore() {
+            return consumeService
+                    .restoreGuard()
+                    .filter(guard -> usesRemotingProtocol && clientPosition.isPresent())
+                    .map(guard -> guard.admitPull(
+                            context, new GroupQueueKey(group, topic.topicId(), queueId), requestedOffset))
+                    .orElse(OptionalLong.empty());
         }
 
         private void onFailure(Throwable failure) {

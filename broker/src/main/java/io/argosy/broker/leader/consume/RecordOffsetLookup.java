@@ -91,7 +91,12 @@ final class RecordOffsetLookup {
             int queueId = query.queue().queueId();
             Optional<OffsetResult> result = switch (query.target()) {
                 case START -> Optional.of(OffsetResult.of(index.minOffset(topicId, queueId), -1));
-                case END -> Optional.of(OffsetResult.of(index.maxOffset(topicId, queueId), -1));
+                case END ->
+                    Optional.of(OffsetResult.of(
+                            service.restorePoints
+                                    .endOffsetOf(query.epoch(), topicId, queueId)
+                                    .orElseGet(() -> index.maxOffset(topicId, queueId)),
+                            -1));
                 case TIME, HIGHEST_TIME -> {
                     search = search == null ? new TimeSearch(topicId, query) : search;
                     yield search.advance();

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.restore.RestorePoints;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
@@ -30,6 +31,7 @@ public final class RecordReadService implements RecordReader {
     private static final Logger log = LoggerFactory.getLogger(RecordReadService.class);
 
     final QueueIndex queues;
+    final RestorePoints restorePoints;
     final TopicAccessChecker topicAccess;
     final LeadershipView leadership;
     final MonotonicScheduler timers;
@@ -42,12 +44,14 @@ public final class RecordReadService implements RecordReader {
     /** @param quorumRound confirms that this replica is the leader and has applied all committed entries */
     public RecordReadService(
             QueueIndex queues,
+            RestorePoints restorePoints,
             BatchLoader loader,
             TopicAccessChecker topicAccess,
             LeadershipView leadership,
             Supplier<CompletableFuture<Long>> quorumRound,
             MonotonicScheduler timers) {
         this.queues = queues;
+        this.restorePoints = restorePoints;
         this.loader = loader;
         this.topicAccess = topicAccess;
         this.leadership = leadership;
@@ -62,6 +66,11 @@ public final class RecordReadService implements RecordReader {
         ReadSession session = new ReadSession();
         sessions.add(session);
         return session;
+    }
+
+    @Override
+    public int historyEpoch() {
+        return restorePoints.epoch();
     }
 
     /** Runs a quorum round, and tells the callback on any thread whether it has confirmed this leader. */

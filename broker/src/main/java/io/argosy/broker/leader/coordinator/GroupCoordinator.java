@@ -42,6 +42,7 @@ import io.argosy.broker.state.group.GroupGeneration.Member;
 import io.argosy.broker.state.group.GroupGeneration.Profile;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.StoreGeneration;
+import io.argosy.broker.state.restore.RestorePoints;
 import io.argosy.raft.Membership;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AccessPermission.Action;
@@ -111,6 +112,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     public GroupCoordinator(
             ProgressLog progress,
             FeatureLevel features,
+            RestorePoints restorePoints,
             ClientRegistry clients,
             BiConsumer<String, String> onUsed,
             Predicate<String> mayHaveOtherConsumers) {
@@ -120,7 +122,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         this.clients = clients;
         this.onUsed = onUsed;
         this.reconnecting = new ReconnectingConsumers(progress, mayHaveOtherConsumers);
-        this.groupOffsets = new GroupOffsets(dependencies.topicAccess(), dependencies.groupTable());
+        this.groupOffsets = new GroupOffsets(dependencies.topicAccess(), dependencies.groupTable(), restorePoints);
         this.host = new OffsetHost(this, clients);
     }
 

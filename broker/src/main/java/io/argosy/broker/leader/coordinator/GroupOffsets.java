@@ -11,6 +11,7 @@ import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.restore.RestorePoints;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Validates and looks up the offsets of Kafka consumer groups. Thread-safe. */
-record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
+record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table, RestorePoints restorePoints) {
     static final int METADATA_CHARS_MAX = 4096;
 
     /** Metadata is kept on disk, so only this limit bounds the memory of a lookup. */
@@ -42,7 +43,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
             } else if (offset.metadata().length() > METADATA_CHARS_MAX) {
                 commit.errors.put(queue, metadataTooLarge());
             } else {
-                commit.offsets.put(key.get(), offset);
+                commit.offsets.put(key.get(), inCurrentEpoch(key.get(), offset));
                 commit.topics.add(queue.topic());
             }
         });
@@ -56,7 +57,7 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
         var offsets = table.kafkaOffsets(group);
         for (QueueName queue : queues.orElseGet(() -> readableQueues(caller, group))) {
             Optional<CommittedOffset> offset = resolve(caller, Use.LOOK_UP, group, queue, found.errorsByTopic())
-                    .flatMap(offsets);
+                    .flatMap(key -> offsets.apply(key).map(stored -> inCurrentEpoch(key, stored)));
             if (offset.isPresent()) {
                 found.offsets().put(queue, offset.get());
                 metadataChars += offset.get().metadata().length();
@@ -70,6 +71,12 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table) {
             }
         }
         completion.complete(found);
+    }
+
+
+    /** Lookups need this too, because Sarama attaches the epoch that it has looked up to all its later commits. */
+    private CommittedOffset inCurrentEpoch(GroupQueueKey queue, CommittedOffset offset) {
+        return restorePoints.inCurrentEpoch(offset, queue.topicId(), queue.queueId());
     }
 
     /** Returns empty if the queue does not exist or its topic has an error, which is created only once. */

@@ -211,7 +211,7 @@ final class HostLink {
      */
     private CompletableFuture<List<Result>> forward(List<Operation> operations) {
         Peer peer = peer().filter(Peer::responsive).orElse(null);
-        if (peer == null) {
+        if (peer == null || membersPredateRestore(peer)) {
             return CompletableFuture.failedFuture(unavailable());
         }
         stamp = new Stamp(stamp.coordinator(), stamp.epoch(), stamp.term(), stamp.sequence() + 1);
@@ -225,6 +225,12 @@ final class HostLink {
                                         == batch.stamp().term()
                                 ? cluster.network().forward(peer.address(), batch)
                                 : CompletableFuture.failedFuture(unavailable()));
+    }
+
+    /** The coordinator stores a host's restore together with a new epoch, and this link serves the members of the old one. */
+    private boolean membersPredateRestore(Peer peer) {
+        return cluster.hasNewlyRestoredPeer(peer.report().orElseThrow().directory())
+                || progress.dependencies().groupTable().coordinatorEpoch() > stamp.epoch();
     }
 
     private Optional<Peer> peer() {

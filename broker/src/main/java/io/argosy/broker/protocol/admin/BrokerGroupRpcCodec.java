@@ -127,6 +127,7 @@ final class BrokerGroupRpcCodec {
                 .map(entry -> encodeQueue(entry.getKey())
                         .setOffset(entry.getValue().offset())
                         .setMetadata(entry.getValue().metadata())
+                        .setEpoch(Math.max(0, entry.getValue().epoch()))
                         .build())
                 .toList();
     }
@@ -219,7 +220,12 @@ final class BrokerGroupRpcCodec {
     }
 
     private static Map<QueueName, CommittedOffset> decodeOffsets(List<ForwardedQueue> queues) {
-        return byQueue(queues, queue -> new CommittedOffset(queue.getOffset(), queue.getMetadata()));
+        return byQueue(
+                queues,
+                queue -> new CommittedOffset(
+                        queue.getOffset(),
+                        queue.getMetadata(),
+                        queue.getEpoch() == 0 ? CommittedOffset.NO_EPOCH : queue.getEpoch()));
     }
 
     private static <V> Map<QueueName, V> byQueue(List<ForwardedQueue> queues, Function<ForwardedQueue, V> value) {

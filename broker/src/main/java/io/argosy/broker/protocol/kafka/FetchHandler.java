@@ -138,9 +138,10 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
                 ? FetchedRecordBatch.hideMarkerRecords(
                         batches, queues.get(position).offset())
                 : batches;
+        int epoch = services.reader().historyEpoch();
         for (int i = 0; i < sent.size() && recordCount < recordsMax; i++) {
             FetchedRecordBatch batch = sent.get(i);
-            batch.writeTo(target);
+            batch.writeTo(target, epoch);
             buffer.writerIndex(buffer.writerIndex() + batch.sizeBytes());
             recordCount += batch.recordCount();
         }

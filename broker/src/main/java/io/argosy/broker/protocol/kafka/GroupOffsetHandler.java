@@ -21,10 +21,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Handles OffsetCommit and OffsetFetch. Offsets carry no leader epoch, because committed records are never truncated. */
+/** Handles OffsetCommit and OffsetFetch. */
 record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi metadata) {
     private static final CommittedOffset NO_OFFSET = new CommittedOffset(-1, "");
-    private static final int NO_EPOCH = -1;
 
     void commit(OffsetCommit.Request request, KafkaCall<OffsetCommit.Response> call) {
         CallContext context = call.context();
@@ -40,7 +39,8 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
                                             new QueueName(topic.name(), partition.partitionIndex()),
                                             new CommittedOffset(
                                                     partition.committedOffset(),
-                                                    Objects.requireNonNullElse(partition.committedMetadata(), "")))));
+                                                    Objects.requireNonNullElse(partition.committedMetadata(), ""),
+                                                    partition.committedLeaderEpoch()))));
         }
         var membership = new Membership(
                 request.groupId(),
@@ -142,7 +142,7 @@ record GroupOffsetHandler(GroupCoordinatorApi coordinator, ClusterMetadataApi me
                     .add(new OffsetFetch.ResponsePartition(
                             queue.queueId(),
                             offset.offset(),
-                            NO_EPOCH,
+                            offset.epoch(),
                             offset.metadata(),
                             topicErrors.apply(queue.topic())));
         }

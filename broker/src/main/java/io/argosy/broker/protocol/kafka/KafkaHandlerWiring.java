@@ -105,6 +105,9 @@ public final class KafkaHandlerWiring {
                 PinningHandler.forFetch(cluster, (request, call) -> new FetchHandler(reads, request, call).start()));
         handlers.add(ListOffsets.API, (request, call) -> new ListOffsetsHandler(reads, request, call).start());
         handlers.add(
+                OffsetForLeaderEpoch.API,
+                (request, call) -> new OffsetForLeaderEpochHandler(reads, request, call).start());
+        handlers.add(
                 Produce.API,
                 PinningHandler.forProduce(
                         cluster,

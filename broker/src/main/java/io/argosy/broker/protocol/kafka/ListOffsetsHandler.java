@@ -12,7 +12,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 
-/** Handles one ListOffsets request. Offsets have no leader epoch, like the batches that they refer to. */
+/** Handles one ListOffsets request. */
 final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResult> {
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
@@ -87,7 +87,7 @@ final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResu
                         result.error().map(this::toKafkaError).orElse(error),
                         result.timeMillis(),
                         result.offset(),
-                        NO_EPOCH));
+                        result.offset() < 0 ? NO_EPOCH : services.reader().historyEpoch()));
             }
             // A repeated partition gets its error once.
             topics.add(new ListOffsets.ResponseTopic(

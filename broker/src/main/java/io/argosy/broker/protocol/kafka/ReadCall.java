@@ -11,7 +11,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The part of a Fetch or ListOffsets call that the two share: the connection's session, and the errors.
+ * The part of a call that Fetch and the offset lookups share: the connection's session, and the errors.
  *
  * @param <R> the response
  * @param <T> the result for one queue

@@ -14,16 +14,19 @@ import io.argosy.wire.route.RouteSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Provides the routes of this broker group, from the topics in this replica's applied state.
  *
+ * @param raftTerm supplies the term until the first role change. Clients recognize a forced recovery by the term
  * @param replicas supplies the client addresses of all replicas, by ascending ID; evaluated for each request
  */
 public record BrokerRoutes(
         String groupName,
         Supplier<Optional<UUID>> groupUuid,
+        LongSupplier raftTerm,
         LeadershipView leadership,
         Supplier<List<Replica>> replicas,
         TopicCatalog topics,
@@ -37,7 +40,7 @@ public record BrokerRoutes(
         return List.of(new BrokerGroup(
                 groupName,
                 groupUuid.get(),
-                view.term(),
+                view.term() == 0 ? raftTerm.getAsLong() : view.term(),
                 view.leader().map(ReplicaId::value),
                 replicas.get(),
                 autoCreate.enabled() ? Optional.of(autoCreate.queueCount()) : Optional.empty(),

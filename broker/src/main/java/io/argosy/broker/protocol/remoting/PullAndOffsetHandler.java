@@ -67,6 +67,8 @@ final class PullAndOffsetHandler {
     /** The delay before redirecting a pull with an unknown filter. Prevents a tight loop if no replica knows it. */
     private static final long REDIRECT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    private static final long HEARTBEAT_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final String SQL_EXPRESSION_TYPE = "SQL92";
 
     /** The consumer group for reading a message when the request names none. No offsets are committed for it. */
@@ -216,6 +218,7 @@ final class PullAndOffsetHandler {
                         next > requested ? RemotingResponseCode.NO_MATCHING_MESSAGE : RemotingResponseCode.NO_MESSAGE,
                         next);
             case OFFSET_NOT_FOUND -> respondOutOfRange(request, next);
+            case PRECONDITION_FAILED -> respondAfterRestore(request, requested, next);
             case TOPIC_NOT_FOUND -> {
                 if (canBeAutoCreated(request, topic)) {
                     long delayNanos = RemotingMessageCodec.isRetryTopic(topic)
@@ -248,6 +251,21 @@ final class PullAndOffsetHandler {
             respond(request, RemotingResponseCode.NO_MATCHING_MESSAGE, trimmed ? nearest : Math.min(nearest, first));
         } else {
             respond(request, OFFSET_MOVED, nearest);
+        }
+    }
+
+    /**
+     * Sends a consumer back to an offset that no restore has undone, with the codes of {@link #respondOutOfRange}. A client that has
+     * just connected waits instead, because the leader may recognize it once a heartbeat has told its ID.
+     */
+    private void respondAfterRestore(RemotingRequest request, long requested, long valid) {
+        RemotingClientSessions sessions = RemotingClientSessions.of(request);
+        if (sessions.expectsFirstHeartbeat()) {
+            request.connection.schedule(
+                    HEARTBEAT_RECHECK_NANOS, () -> respond(request, RemotingResponseCode.NO_MESSAGE, requested));
+        } else {
+            boolean broadcast = sessions.isBroadcast(request.stringField("consumerGroup"));
+            respond(request, broadcast ? RemotingResponseCode.NO_MATCHING_MESSAGE : OFFSET_MOVED, valid);
         }
     }
 

@@ -69,6 +69,9 @@ final class RemotingClientSessions implements RemotingClientState {
 
     private static final Logger log = LoggerFactory.getLogger(RemotingClientSessions.class);
 
+    /** Clients send a heartbeat every 30 seconds. */
+    private static final Duration FIRST_HEARTBEAT_WAIT = Duration.ofSeconds(35);
+
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** Shorter than the clients' heartbeat timeout of 3 s. */
@@ -96,6 +99,7 @@ final class RemotingClientSessions implements RemotingClientState {
     final RemotingConnection connection;
     final Function<RemotingRequest, BrokerApi> api;
     final LongSupplier nanoClock;
+    private final long connectedNanos;
     final PullRedirectDelay pullRedirectDelay = new PullRedirectDelay();
     volatile long lastSendNanos;
 
@@ -130,6 +134,7 @@ final class RemotingClientSessions implements RemotingClientState {
         this.adminQueries = adminQueries;
         this.clock = clock;
         this.nanoClock = nanoClock;
+        this.connectedNanos = nanoClock.getAsLong();
     }
 
     static RemotingClientSessions of(RemotingRequest request) {
@@ -171,6 +176,10 @@ final class RemotingClientSessions implements RemotingClientState {
     @Override
     public String clientId(String group) {
         return identity.map(known -> clientId(known.name(), group)).orElseGet(connection::anonymousClientId);
+    }
+
+    boolean expectsFirstHeartbeat() {
+        return identity.isEmpty() && nanoClock.getAsLong() - connectedNanos < FIRST_HEARTBEAT_WAIT.toNanos();
     }
 
     static String clientId(String name, String group) {

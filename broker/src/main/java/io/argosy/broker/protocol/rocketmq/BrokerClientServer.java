@@ -205,8 +205,9 @@ public final class BrokerClientServer implements AutoCloseable {
     private Optional<ByteString> localGroupUuid(String name) {
         return services.routes().localBrokerGroups().stream()
                 .filter(group -> group.name().equals(name))
-                .flatMap(group -> group.groupUuid().stream())
-                .map(DescribeClusterService::uuidToBytes)
+                .flatMap(group -> group.groupUuid().stream()
+                        .map(DescribeClusterService::uuidToBytes)
+                        .map(uuid -> GroupUuidInterceptor.withHistory(uuid, group.term())))
                 .findFirst();
     }
 

@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The first command after the log entries that were restored from a backup (docs/adr/0055). The restored broker group
+ * The first command after the log entries that were restored from a backup (docs/adr/0055) or kept by a forced
+ * recovery (docs/adr/0080). The restored broker group
  * reuses offsets and log indexes that the original had assigned to other messages. This command therefore invalidates
  * the original's receipt handles and tickets. A ticket identifies a delayed or transactional message by its log index.
  * The package documentation specifies the layout.
@@ -13,9 +14,21 @@ import java.util.UUID;
  * @param pendingMessageTicketShift the amount that is added to the log index in new tickets, so that they differ from the original's
  * @param continuedTimeline the backup timeline that this broker group continues; empty for an independent copy, whose
  *     backup is turned off
+ * @param forcedRecovery if true, the backup is left as it is. Needs feature level 21
  */
-public record MarkRestored(long timestampMillis, long pendingMessageTicketShift, Optional<UUID> continuedTimeline)
+public record MarkRestored(
+        long timestampMillis, long pendingMessageTicketShift, Optional<UUID> continuedTimeline, boolean forcedRecovery)
         implements Command {
+
+    /** The shift must be random, so that two restores of one backup do not issue the same tickets. */
+    public static final long TICKET_SHIFT_MIN = 1L << 30;
+
+    /** RocketMQ's message IDs have 42 bits for the index, which allows for about 900 successive restores. */
+    public static final long TICKET_SHIFT_MAX = 1L << 33;
+
+    public MarkRestored(long timestampMillis, long pendingMessageTicketShift, Optional<UUID> continuedTimeline) {
+        this(timestampMillis, pendingMessageTicketShift, continuedTimeline, false);
+    }
 
     @Override
     public Kind kind() {
@@ -24,10 +37,14 @@ public record MarkRestored(long timestampMillis, long pendingMessageTicketShift,
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.allocate(this, 8 + (continuedTimeline.isPresent() ? 16 : 0));
+        ByteBuffer payload =
+                CommandCodec.allocate(this, 8 + (continuedTimeline.isPresent() ? 16 : 0) + (forcedRecovery ? 1 : 0));
         payload.putLong(pendingMessageTicketShift);
         continuedTimeline.ifPresent(
                 id -> payload.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits()));
+        if (forcedRecovery) {
+            payload.put((byte) 1);
+        }
         return payload.flip();
     }
 
@@ -39,8 +56,7 @@ public record MarkRestored(long timestampMillis, long pendingMessageTicketShift,
                 (timestampMillis, rest) -> new MarkRestored(
                         timestampMillis,
                         rest.getLong(),
-                        rest.hasRemaining()
-                                ? Optional.of(new UUID(rest.getLong(), rest.getLong()))
-                                : Optional.empty()));
+                        rest.remaining() > 1 ? Optional.of(new UUID(rest.getLong(), rest.getLong())) : Optional.empty(),
+                        rest.hasRemaining() && rest.get() == 1));
     }
 }

@@ -231,6 +231,7 @@
  * <pre>
  * ticketShift          10          8
  * continuedTimeline    18         16  absent for a copy
+ * forcedRecovery       18          1  1, in place of the timeline; from feature level 21 on
  * </pre>
  *
  * SAVE ({@link io.argosy.broker.state.command.SaveMessages}), from feature level 16 on:

@@ -26,7 +26,8 @@ public record BrokerGroupDirectory(List<Listing> listings) {
     /**
      * One broker group.
      *
-     * @param version 0 if only a name server has reported the broker group
+     * @param version 0 if only a name server has reported the broker group. It is at least the broker group's history
+     *     epoch, which tells the coordinator about restores
      * @param epoch the highest coordinator epoch that the broker group has claimed, or {@link #NO_EPOCH}
      */
     public record Listing(

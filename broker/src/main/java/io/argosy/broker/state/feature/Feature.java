@@ -199,7 +199,9 @@ public enum Feature {
     /** Queues that only an offset reset has opened are marked, and a Kafka subscription counts only later deletions. */
     KAFKA_START_OFFSETS(21, "no assumed start in partitions without a committed offset"),
     /** A lease stores its push consumer's assignment. Older replicas announce other assignments. */
-    LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers");
+    LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers"),
+    /** Restores and forced recoveries are stored and remove Kafka members, and Kafka commits store their epoch. */
+    RESTORE_POINTS(21, "consumers keep running through restores and forced recoveries");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

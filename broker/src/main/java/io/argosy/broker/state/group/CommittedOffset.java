@@ -6,10 +6,22 @@ package io.argosy.broker.state.group;
  *
  * @param offset negative if the consumer withdraws its commit, which leaves the lag unchanged
  * @param metadata any text that the consumer wants to get back with the offset
+ * @param epoch the history epoch in which the consumer reached the offset, or {@link #NO_EPOCH}. Needs feature level 21
  */
-public record CommittedOffset(long offset, String metadata) implements ProgressChange {
+public record CommittedOffset(long offset, String metadata, int epoch) implements ProgressChange {
+
+    public static final int NO_EPOCH = -1;
+
     /** Replaces an offset that an operator has deleted. Lookups omit it. */
     public static final CommittedOffset DELETED = new CommittedOffset(-1, "(deleted)");
+
+    public CommittedOffset(long offset, String metadata) {
+        this(offset, metadata, NO_EPOCH);
+    }
+
+    boolean hasEpoch() {
+        return epoch != NO_EPOCH;
+    }
 
     @Override
     public void applyTo(QueueProgress progress) {
@@ -26,6 +38,6 @@ public record CommittedOffset(long offset, String metadata) implements ProgressC
 
     /** Returns whether the commit has information that {@link QueueProgress} does not keep. */
     boolean needsOwnRow() {
-        return offset < 0 || !metadata.isEmpty();
+        return offset < 0 || !metadata.isEmpty() || hasEpoch();
     }
 }

@@ -233,6 +233,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return generations.get(name, coordinatorEpoch());
     }
 
+    /** Makes all Kafka consumers join again, and continue at the committed offsets. Applier thread only. */
+    public synchronized void removeKafkaMembers() {
+        generations.removeMembers();
+    }
+
     public synchronized boolean hasGenerations() {
         return !generations.isEmpty();
     }

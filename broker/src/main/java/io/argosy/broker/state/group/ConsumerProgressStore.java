@@ -46,6 +46,7 @@ import java.util.function.Consumer;
  * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
  * progress  groupId (4) topicId (4) queueId (4) 4                  a {@link CommittedOffset} that needs its own row (level 19):
  *                                                                  version (1), offset (8), UTF-8 metadata
+ *                                                                  version 2 (level 21): history epoch (4) before the offset
  * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link StoreConsumerFilters}
  * </pre>
  */
@@ -58,6 +59,7 @@ final class ConsumerProgressStore {
     private static final byte VERSION_WITH_OFFSET_RESET = 2;
     private static final byte VERSION_WITH_EXPIRED_COUNTS = 3;
     private static final byte VERSION_WITH_FAILURES = 2;
+    private static final byte VERSION_WITH_EPOCH = 2;
     private static final byte MIN_RECEIPT_NONCE_TAG = 1;
     private static final byte DELETED_TAG = 9;
     private static final byte OPENED_BY_RESET = 2;
@@ -278,10 +280,12 @@ final class ConsumerProgressStore {
 
     static void putCommit(StateStore.Batch batch, StoredQueue queue, CommittedOffset commit) {
         byte[] metadata = commit.metadata().getBytes(StandardCharsets.UTF_8);
-        ByteBuffer value = ByteBuffer.allocate(9 + metadata.length)
-                .put(VERSION)
-                .putLong(commit.offset())
-                .put(metadata);
+        ByteBuffer value = commit.hasEpoch()
+                ? ByteBuffer.allocate(13 + metadata.length)
+                        .put(VERSION_WITH_EPOCH)
+                        .putInt(commit.epoch())
+                : ByteBuffer.allocate(9 + metadata.length).put(VERSION);
+        value.putLong(commit.offset()).put(metadata);
         batch.put(Family.PROGRESS, key(queue, COMMIT_ROW_TYPE).array(), value.array());
     }
 
@@ -293,10 +297,17 @@ final class ConsumerProgressStore {
         return store.get(Family.PROGRESS, key(queue, COMMIT_ROW_TYPE).array())
                 .map(ByteBuffer::wrap)
                 .map(value -> {
-                    requireVersion(value.get());
+                    byte version = value.get();
+                    int epoch = CommittedOffset.NO_EPOCH;
+                    if (version == VERSION_WITH_EPOCH) {
+                        epoch = value.getInt();
+                    } else {
+                        requireVersion(version);
+                    }
                     return new CommittedOffset(
                             value.getLong(),
-                            StandardCharsets.UTF_8.decode(value).toString());
+                            StandardCharsets.UTF_8.decode(value).toString(),
+                            epoch);
                 });
     }
 

@@ -6,6 +6,7 @@ import io.argosy.broker.state.store.StoreWriteBuffer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -47,6 +48,15 @@ final class GenerationStore {
     void remove(String group) {
         if (generations.remove(group) != null) {
             writes.delete(key(group));
+        }
+    }
+
+    void removeMembers() {
+        for (StoreGeneration stored : List.copyOf(generations.values())) {
+            GroupGeneration last = stored.generation();
+            var empty = new GroupGeneration(
+                    last.number(), GroupGeneration.Phase.STABLE, last.protocolType(), "", "", List.of());
+            put(new StoreGeneration(stored.timestampMillis(), stored.term(), stored.group(), empty, stored.epoch()));
         }
     }
 

@@ -35,6 +35,7 @@ import java.util.Optional;
  *   9 nacked                as leased, then failure (index); from feature level 8 on
  *  10 discarded as expired  as acked; from feature level 18 on
  *  11 Kafka commit          offset, metadata (varint length, UTF-8); from feature level 19 on
+ *  12 Kafka commit          as 11, then history epoch; from feature level 21 on
  * </pre>
  *
  * @param groups the consumer group names, including at least those that the changes refer to
@@ -56,6 +57,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
     private static final int OP_NACK = 9;
     private static final int OP_DISCARD_EXPIRED = 10;
     private static final int OP_KAFKA_COMMIT = 11;
+    private static final int OP_KAFKA_COMMIT_WITH_EPOCH = 12;
 
     public UpdateConsumerProgress {
         groups = List.copyOf(groups);
@@ -185,9 +187,12 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 out.write((byte) OP_SKIP);
                 out.writeUInt64NoTag(skipped.offset());
             } else if (change instanceof CommittedOffset committed) {
-                out.write((byte) OP_KAFKA_COMMIT);
+                out.write((byte) (committed.hasEpoch() ? OP_KAFKA_COMMIT_WITH_EPOCH : OP_KAFKA_COMMIT));
                 out.writeUInt64NoTag(committed.offset());
                 out.writeStringNoTag(committed.metadata());
+                if (committed.hasEpoch()) {
+                    out.writeUInt32NoTag(committed.epoch());
+                }
             } else {
                 throw new AssertionError(change);
             }
@@ -245,6 +250,8 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 case OP_ADVANCE -> new ProgressChange.Advanced(in.readUInt64());
                 case OP_PULL_COMMIT -> new ProgressChange.PullCommitted(in.readUInt64());
                 case OP_KAFKA_COMMIT -> new CommittedOffset(in.readUInt64(), in.readString());
+                case OP_KAFKA_COMMIT_WITH_EPOCH ->
+                    new CommittedOffset(in.readUInt64(), in.readString(), in.readUInt32());
                 case OP_RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
                 case OP_SKIP -> new ProgressChange.Skipped(in.readUInt64());
                 default -> throw new IllegalArgumentException("unknown change of progress " + type);

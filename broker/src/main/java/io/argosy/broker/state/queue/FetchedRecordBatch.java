@@ -11,8 +11,6 @@ import java.util.List;
  * @param batch the batch without its base offset and leader epoch, from index 0. It can be a view of a log entry
  */
 public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer batch) {
-    /** With a real epoch, clients would validate their position after a failover, which never truncates a queue. */
-    private static final int NO_LEADER_EPOCH = -1;
 
     /**
      * Rewrites the batches of one queue for a client that would deliver the records of skip markers (ADR 83). Beside
@@ -46,16 +44,17 @@ public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer bat
         return batch.getInt(RecordBatch.COUNT_POSITION);
     }
 
+
     public int sizeBytes() {
         return batch.limit();
     }
 
     /** Returns the base offset, the length and the leader epoch, which the checksum does not cover. */
-    public ByteBuffer prefix() {
+    public ByteBuffer prefix(int leaderEpoch) {
         return ByteBuffer.allocate(RecordBatch.FORMAT_POSITION)
                 .putLong(baseOffset)
                 .putInt(batch.getInt(RecordBatch.LENGTH_POSITION))
-                .putInt(NO_LEADER_EPOCH)
+                .putInt(leaderEpoch)
                 .flip();
     }
 
@@ -63,7 +62,7 @@ public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer bat
         return batch.slice(RecordBatch.FORMAT_POSITION, sizeBytes() - RecordBatch.FORMAT_POSITION);
     }
 
-    public void writeTo(ByteBuffer target) {
-        target.put(prefix()).put(rest());
+    public void writeTo(ByteBuffer target, int leaderEpoch) {
+        target.put(prefix(leaderEpoch)).put(rest());
     }
 }

@@ -4,8 +4,10 @@ import io.argosy.broker.state.backup.BackupState.TimelineFork;
 import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.pending.TicketNumbering;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -16,9 +18,10 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Applies the RESTORED command, which ends a restore from a backup. It invalidates the receipt handles and the IDs
+ * Applies the RESTORED command, which ends a restore from a backup or a forced recovery. It invalidates the receipt handles and the IDs
  * (tickets) of delayed and transactional messages that refer to the discarded history. It also suspends time-based
- * retention, renews the consumer groups' stored filters, and continues or turns off the backup. The applier thread
+ * retention, renews the consumer groups' stored filters, and continues or turns off the backup. From feature level
+ * 21 on, it adds one of the {@link RestorePoints} and removes the members of Kafka consumer groups. The applier thread
  * writes; any thread may read.
  *
  * <p>The state is stored in {@link Family#META} under {@code restores}. It starts with the time at which retention
@@ -34,11 +37,18 @@ public final class RestoreApplier implements CommandApplier {
 
     private final ConsumerGroupTable groupTable;
     private final BackupTable backup;
+    private final RestorePoints points;
     private volatile TicketNumbering tickets = TicketNumbering.UNCHANGED;
     private volatile long expiryResumesMillis;
     private boolean changed;
 
-    public RestoreApplier(StateStore store, ConsumerGroupTable groupTable, BackupTable backup) {
+    public RestoreApplier(
+            StateStore store,
+            ConsumerGroupTable groupTable,
+            BackupTable backup,
+            QueueIndex queues,
+            FeatureLevel features) {
+        this.points = new RestorePoints(queues, features);
         this.groupTable = groupTable;
         this.backup = backup;
         reload(store);
@@ -54,7 +64,12 @@ public final class RestoreApplier implements CommandApplier {
             loaded = loaded.withSkip(new TicketNumbering.Skip(stored.getLong(), stored.getLong()));
         }
         tickets = loaded;
+        points.load(store);
         changed = false;
+    }
+
+    public RestorePoints points() {
+        return points;
     }
 
     public TicketNumbering tickets() {
@@ -82,9 +97,16 @@ public final class RestoreApplier implements CommandApplier {
         groupTable.markAllFiltersUsed(entryTimeMillis);
         tickets = tickets.withSkip(new TicketNumbering.Skip(lastRestoredIndex, command.pendingMessageTicketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
-        backup.onRestored(
-                command.continuedTimeline().map(timeline -> new TimelineFork(timeline, lastRestoredIndex, true)),
-                entryTimeMillis);
+        if (points.isEnabled()) {
+            points.add(new RestorePoints.Point(entry.index(), entryTimeMillis, Math.toIntExact(entry.term())));
+            groupTable.removeKafkaMembers();
+        }
+        // After a forced recovery, the leader begins a new timeline because the recovery epoch has changed.
+        if (!command.forcedRecovery()) {
+            backup.onRestored(
+                    command.continuedTimeline().map(timeline -> new TimelineFork(timeline, lastRestoredIndex, true)),
+                    entryTimeMillis);
+        }
         changed = true;
         return NO_RESULT;
     }
@@ -97,6 +119,7 @@ public final class RestoreApplier implements CommandApplier {
                     ByteBuffer.allocate(8 + 16 * tickets.skips().size()).putLong(expiryResumesMillis);
             tickets.skips().forEach(skip -> value.putLong(skip.afterIndex()).putLong(skip.skippedIndexCount()));
             batch.put(Family.META, STATE_ROW_KEY, value.array());
+            points.writeTo(batch);
         }
     }
 }

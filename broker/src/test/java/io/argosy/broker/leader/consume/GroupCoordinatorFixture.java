@@ -60,6 +60,7 @@ class GroupCoordinatorFixture extends ConsumerGroupFixture {
         coordinator = new GroupCoordinator(
                 new ProgressLog(consumeService),
                 leader.features,
+                leader.state.restores().points(),
                 clients,
                 (user, group) -> {},
                 group -> mayHaveOtherConsumers);

@@ -92,7 +92,14 @@ final class RecordReadFixture {
                 () -> -1,
                 timers::nanoTime);
         var access = new TopicAccessChecker(leader.topics, (caller, action, resource, name) -> authorized);
-        session = new RecordReadService(leader.queues, loader, access, leadership, () -> quorumRound, timers)
+        session = new RecordReadService(
+                        leader.queues,
+                        leader.state.restores().points(),
+                        loader,
+                        access,
+                        leadership,
+                        () -> quorumRound,
+                        timers)
                 .openSession();
         leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 1, Optional.of(SELF)));
         leadership.onApplied(leader.raft.entries());

@@ -81,7 +81,13 @@ class ConsumerHandlersTest {
         var loader =
                 new BatchLoader(leader.state, leader.messageLog, name -> Runnable::run, () -> -1, timers::nanoTime);
         var reader = new RecordReadService(
-                leader.queues, loader, access, leadership, () -> CompletableFuture.completedFuture(0L), timers);
+                leader.queues,
+                leader.state.restores().points(),
+                loader,
+                access,
+                leadership,
+                () -> CompletableFuture.completedFuture(0L),
+                timers);
         var reads = new ReadCall.Services(reader, new EmbeddedKafkaPort.NoMetadata(), leadership);
         var handlers = new KafkaHandlerTable();
         handlers.add(Fetch.API, (request, call) -> new FetchHandler(reads, request, call).start());

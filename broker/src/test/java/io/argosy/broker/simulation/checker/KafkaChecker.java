@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.checker;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -16,6 +17,10 @@ public final class KafkaChecker {
     private final Map<String, Integer> storedCounts = new HashMap<>();
     private final NavigableSet<String> unacknowledged = new TreeSet<>();
     private long acknowledgedEnd;
+    /** The records that every consumer group must receive, each with the end of the log at its acknowledgement. */
+    private final Map<String, Long> expectedRecords = new LinkedHashMap<>();
+
+    private final Map<String, Set<String>> consumedByGroup = new HashMap<>();
 
     KafkaChecker() {}
 
@@ -62,6 +67,31 @@ public final class KafkaChecker {
     /** Returns the offset after the last acknowledged record. */
     public long acknowledgedEnd() {
         return acknowledgedEnd;
+    }
+
+    /** Returns the offset after the last record that was reported as stored. */
+    public long storedEnd() {
+        return recordsByOffset.size();
+    }
+
+    public void expectConsumed(String record, long logIndex) {
+        expectedRecords.put(record, logIndex);
+    }
+
+    public void onRestored(long lastKeptIndex) {
+        expectedRecords.values().removeIf(index -> index > lastKeptIndex);
+    }
+
+    public void onConsumed(String group, String record) {
+        consumedByGroup.computeIfAbsent(group, first -> new HashSet<>()).add(record);
+    }
+
+    /** The consumer group has reached the end of the partition. */
+    public void checkNothingSkipped(String group) {
+        Set<String> consumed = consumedByGroup.getOrDefault(group, Set.of());
+        expectedRecords
+                .keySet()
+                .forEach(record -> require(consumed.contains(record), Rule.RESTORED, record, "is skipped by " + group));
     }
 
     void checkFinalState() {

@@ -96,6 +96,9 @@ public enum Rule {
     CURRENT_OFFSETS(
             "concepts/guarantees.md#failover",
             "The offsets that a Kafka client looks up include every earlier acknowledged send and commit."),
+    RESTORED(
+            "concepts/guarantees.md#restore-and-forced-recovery",
+            "A consumer that runs through a restore skips no message that is acknowledged afterwards."),
     PRIORITY(
             "concepts/guarantees.md#ordering",
             "A receive gets no message of a priority topic while one of a higher level waits."),

@@ -35,6 +35,10 @@ class RulesTest {
             Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().checkFenced(false)),
             Map.entry(Rule.DEPOSED, checker -> checker.onSentByDeposedLeader("C1", "m1")),
             Map.entry(Rule.CURRENT_OFFSETS, checker -> checker.kafka().onOffsetReported("the end offset", 1, 2)),
+            Map.entry(Rule.RESTORED, checker -> {
+                checker.kafka().expectConsumed("K1/0", 1);
+                checker.kafka().checkNothingSkipped("g");
+            }),
             Map.entry(Rule.PRIORITY, checker -> {
                 checker.setPriorityLevels("t", 2);
                 startConsumer(checker, "C1");

@@ -124,6 +124,7 @@ final class SimulatedLeader implements MonotonicScheduler, MetadataLeader {
         coordinator = new GroupCoordinator(
                 new ProgressLog(service),
                 replica.features,
+                replica.state.restores().points(),
                 clients,
                 (user, group) -> {},
                 group -> world.mayHaveOtherConsumers);

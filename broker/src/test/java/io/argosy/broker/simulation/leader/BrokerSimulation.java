@@ -68,6 +68,8 @@ final class BrokerSimulation {
     static final int REPLICAS = 3;
 
     private static final long RETRY_NANOS = 200 * VirtualTime.MILLI;
+    /** The time after the last step by which every pause has ended, and every scheduled fault has occurred. */
+    private static final long FAULT_NANOS_MAX = 15 * VirtualTime.SECOND;
 
     /** Periodic tasks run less often in a longer gap between steps, so that histories can span days. */
     private static final long IDLE_THRESHOLD_NANOS = 1_000 * VirtualTime.SECOND;
@@ -141,6 +143,14 @@ final class BrokerSimulation {
         try (backup) {
             runScript();
             backup.checkFinalState();
+            // A small log would delete records before a busy consumer reads them.
+            if (script.logBytesMax() > Integer.MAX_VALUE
+                    && script.topics().stream().anyMatch(topic -> topic.name().equals(KafkaClients.TOPIC))) {
+                stopClients(random);
+                time.runUntil(scriptStepTimesNanos.stream().reduce(time.nanos(), Math::max) + FAULT_NANOS_MAX);
+                offsetObserver.stop();
+                new KafkaRestore(this, random).run();
+            }
         }
     }
 
@@ -161,7 +171,7 @@ final class BrokerSimulation {
         healAndConverge();
     }
 
-    private void runUntilLeaderElected() {
+    void runUntilLeaderElected() {
         while (leader().isEmpty()) {
             time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
         }

@@ -2,6 +2,7 @@ package io.argosy.broker.simulation.leader;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
+import io.argosy.wire.route.HistoryTerms;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -168,6 +169,17 @@ final class GroupLog {
                     .filter(other -> other != log)
                     .ifPresent(other -> time.schedule(networkDelayNanos(), () -> replicateTo(other)));
         }
+    }
+
+    /** Discards the later entries, and appends the command that ends a restore. All replicas must be stopped. */
+    void restoreTo(long lastKeptIndex, ByteBuffer command) {
+        entries.subList((int) lastKeptIndex, entries.size()).clear();
+        cumulativeEntryBytes
+                .subList((int) lastKeptIndex, cumulativeEntryBytes.size())
+                .clear();
+        leader = Optional.empty();
+        term += HistoryTerms.JUMP;
+        append(EntryType.COMMAND, term, command, LogEntry.crcOf(command));
     }
 
     private long append(EntryType type, long ofTerm, ByteBuffer payload, int crc) {

@@ -20,7 +20,10 @@ class HistoryCheckerSeedsTest {
     /** To run more seeds, use {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
     private static final int SEEDS = LongRun.ENABLED ? 200 : 50;
 
-    /** Seeds that have exposed a bug in the broker or in the history checker. */
+    /** The first Kafka history whose log is large enough for {@link KafkaRestore}. */
+private static final long KAFKA_RESTORE_SEED = 106;
+
+/** Seeds that have exposed a bug in the broker or in the history checker. */
     private static final long[] REGRESSION_SEEDS = {
         1_534_030,
         1_544_582,
@@ -63,7 +66,7 @@ class HistoryCheckerSeedsTest {
         }
         Map<Script.Scenario, Long> lastSeeds = new EnumMap<>(Script.Scenario.class);
         seeds.forEach(seed -> lastSeeds.put(Script.Scenario.of(seed), seed));
-        return lastSeeds.values().stream().mapToLong(Long::longValue);
+        return LongStream.concat(lastSeeds.values().stream().mapToLong(Long::longValue), LongStream.of(KAFKA_RESTORE_SEED));
     }
 
     /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has one flood. */

@@ -119,17 +119,21 @@ final class KafkaClients {
         return "K" + producerId + "/" + number;
     }
 
-    private static void produce(
-            KafkaSocket socket,
-            TestRecordBatch batch,
-            Consumer<ProduceResponseData.PartitionProduceResponse> listener) {
+    static ProduceRequestData produceRequest(TestRecordBatch batch) {
         var partition =
                 new ProduceRequestData.PartitionProduceData().setRecords(MemoryRecords.readableRecords(batch.bytes()));
         var request = new ProduceRequestData().setAcks((short) -1);
         request.topicData()
                 .add(new ProduceRequestData.TopicProduceData().setName(TOPIC).setPartitionData(List.of(partition)));
+        return request;
+    }
+
+    private static void produce(
+            KafkaSocket socket,
+            TestRecordBatch batch,
+            Consumer<ProduceResponseData.PartitionProduceResponse> listener) {
         socket.call(
-                request,
+                produceRequest(batch),
                 9,
                 new ProduceResponseData(),
                 response -> listener.accept(response.responses()

@@ -48,6 +48,22 @@ final class KafkaSocket {
         });
     }
 
+    /** Runs the simulation until the leader has responded. No fault may be active. */
+    static <R extends ApiMessage> R callLeader(
+            BrokerSimulation simulation, ApiMessage request, int version, R response) {
+        simulation.runUntilLeaderElected();
+        boolean[] responded = {false};
+        new KafkaSocket(simulation.leader().orElseThrow())
+                .call(request, version, response, filled -> responded[0] = true);
+        for (long waited = 0; !responded[0]; waited += VirtualTime.MILLI) {
+            if (waited > TIMEOUT_NANOS) {
+                throw new IllegalStateException("no response to " + request);
+            }
+            simulation.time().runUntil(simulation.time().nanos() + VirtualTime.MILLI);
+        }
+        return response;
+    }
+
     private void poll(long intervalNanos) {
         channel.runPendingTasks();
         for (ByteBuf frame = channel.readOutbound(); frame != null; frame = channel.readOutbound()) {

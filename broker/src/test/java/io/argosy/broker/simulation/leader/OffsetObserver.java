@@ -45,9 +45,15 @@ final class OffsetObserver {
     private long lastCheckedTrimIndex;
     private long lastCheckedAppliedIndex;
     private long lastReadMillis;
+    private boolean stopped;
 
     OffsetObserver(BrokerSimulation simulation) {
         this.simulation = simulation;
+    }
+
+    /** Ends the observation, because offsets are about to be undone. */
+    void stop() {
+        stopped = true;
     }
 
     void onEndOffsetAdvanced(BrokerProcess process, int topicId, int queueId, long end) {
@@ -55,7 +61,7 @@ final class OffsetObserver {
                 process.state().topics().topicIncludingDeleted(topicId).orElseThrow();
         String queue = topic.name() + "/" + queueId;
         long from = endOffsets.getOrDefault(queue, 0L);
-        if (end <= from || topic.name().equals(FloodProducer.TOPIC)) {
+        if (stopped || end <= from || topic.name().equals(FloodProducer.TOPIC)) {
             return;
         }
         endOffsets.put(queue, end);
@@ -160,7 +166,7 @@ final class OffsetObserver {
     void checkDeletions() {
         simulation.leader().ifPresent(process -> {
             observeUsage(process.log());
-            if (process.log().appliedIndex() == lastCheckedAppliedIndex) {
+            if (stopped || process.log().appliedIndex() == lastCheckedAppliedIndex) {
                 return;
             }
             lastCheckedAppliedIndex = process.log().appliedIndex();

@@ -104,6 +104,8 @@ class CommandsTest {
         assertThat(hex(takeOver.encode())).isEqualTo("1f01" + hexOfLongs(1, 2, 3, 4));
         assertThat(MarkRestored.decode(copy.encode())).isEqualTo(copy);
         assertThat(MarkRestored.decode(takeOver.encode())).isEqualTo(takeOver);
+        MarkRestored recovery = new MarkRestored(1, 2, Optional.empty(), /* forcedRecovery= */ true);
+        assertThat(MarkRestored.decode(recovery.encode())).isEqualTo(recovery);
     }
 
     private static String hexOfLongs(long... values) {

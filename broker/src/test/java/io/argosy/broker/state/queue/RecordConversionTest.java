@@ -252,7 +252,7 @@ class RecordConversionTest {
                 leader.state.savedMessages().read(TOPIC_ID, 1, 4, 7, 1).get(0).payload();
         var fetched = MessageEntry.of(saved)
                 .toRecordBatch(leader.queues.locate(TOPIC_ID, 1, 5, 1).get(0), 1);
-        assertThat(bytesOf(fetched)).isEqualTo(batch.bytes().putLong(0, 2));
+        assertThat(bytesOf(fetched)).isEqualTo(batch.bytes().putLong(0, 2).putInt(12, 7));
         assertThat(fetched.endOffset()).isEqualTo(7);
     }
 
@@ -277,7 +277,7 @@ class RecordConversionTest {
 
         assertThat(describe(batch)).containsExactly("11 null:a kafka.null=true", "12 k1:b ü=", "13 g:c argosy.tag=t");
         assertThat(batch.timestampType()).isEqualTo(TimestampType.LOG_APPEND_TIME);
-        assertThat(batch.partitionLeaderEpoch()).isEqualTo(-1);
+        assertThat(batch.partitionLeaderEpoch()).isEqualTo(7);
         assertThat(batch).allMatch(record -> record.timestamp() == STORED_MILLIS);
     }
 
@@ -406,7 +406,7 @@ class RecordConversionTest {
 
     private static ByteBuffer bytesOf(FetchedRecordBatch fetched) {
         return ByteBuffer.allocate(fetched.sizeBytes())
-                .put(fetched.prefix())
+                .put(fetched.prefix(7))
                 .put(fetched.rest())
                 .flip();
     }

@@ -7,9 +7,12 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.CommittedOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
@@ -24,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -148,5 +152,36 @@ class RestoreApplierTest {
         assertThat(tickets.toClientTicket(between)).isEqualTo(betweenAtClient);
         assertThat(tickets.fromClientTicket(tickets.toClientTicket(afterSecond)))
                 .hasValue(afterSecond);
+    }
+
+    @Test
+    void offsetsEndWhereTheirEpochWasUndone() {
+        apply(new RaiseFeatureLevel(DAY, Feature.RESTORE_POINTS.level()));
+        int first = state.restores().points().epoch();
+        publish(DAY);
+        restore(DAY, 1000);
+        int second = state.restores().points().epoch();
+        publish(DAY);
+        restore(DAY, 1000);
+        publish(DAY);
+        RestorePoints points = state.restores().points();
+
+        assertThat(Stream.of(first, second, points.epoch(), 0, -1)
+                        .map(epoch -> points.inCurrentEpoch(new CommittedOffset(9, "m", epoch), topicId, 0)))
+                .containsExactly(
+                        new CommittedOffset(1, "m", (int) term),
+                        new CommittedOffset(2, "m", (int) term),
+                        new CommittedOffset(9, "m", (int) term),
+                        new CommittedOffset(9, "m"),
+                        new CommittedOffset(9, "m"));
+    }
+
+    @Test
+    void noEpochIsStoredAtAnOlderFeatureLevel() {
+        apply(new RaiseFeatureLevel(DAY, Feature.RESTORE_POINTS.level() - 1));
+        restore(DAY, 1000);
+
+        assertThat(state.restores().points().inCurrentEpoch(new CommittedOffset(9, "", 1), topicId, 0))
+                .isEqualTo(new CommittedOffset(9, ""));
     }
 }

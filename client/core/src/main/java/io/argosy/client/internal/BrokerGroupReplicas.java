@@ -3,6 +3,7 @@ package io.argosy.client.internal;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.ReplicaView;
+import io.argosy.wire.route.GroupUuidInterceptor;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -43,6 +44,7 @@ final class BrokerGroupReplicas {
 
     private long leaderlessSinceNanos;
     private ByteString groupUuid = ByteString.EMPTY;
+    private ByteString uuidWithHistory = ByteString.EMPTY;
     private long term;
     private volatile int batchFormatVersion;
 
@@ -92,9 +94,9 @@ final class BrokerGroupReplicas {
         return leaderlessDurationNanos >= (2 * down >= replicas.size() ? 0 : ELECTION_NANOS_MAX);
     }
 
-    /** Returns the broker group's UUID, which is empty until a server has reported it. */
+    /** Returns the broker group's UUID {@linkplain GroupUuidInterceptor#withHistory with its history}; empty until it is reported. */
     synchronized ByteString uuid() {
-        return groupUuid;
+        return uuidWithHistory;
     }
 
     /** Returns whether no replica has responded for several seconds. */
@@ -120,6 +122,7 @@ final class BrokerGroupReplicas {
         batchFormatVersion = Math.max(sameGroup ? batchFormatVersion : 0, view.getBatchVersion());
         groupUuid = view.getGroupUuid();
         term = view.getTerm();
+        uuidWithHistory = GroupUuidInterceptor.withHistory(groupUuid, term);
         leader = null;
         for (ReplicaView replica : view.getReplicasList()) {
             if (replica.getReplicaId() == view.getLeaderId()

@@ -11,6 +11,7 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.route.DescribeClusterService;
+import io.argosy.wire.route.HistoryTerms;
 import io.argosy.wire.testing.FreePort;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -57,6 +58,7 @@ public final class LoopbackCluster implements AutoCloseable {
     public final List<Arrival> arrivals = new CopyOnWriteArrayList<>();
 
     volatile ByteString groupUuid = DescribeClusterService.uuidToBytes(new UUID(1, 1));
+    volatile long recoveredTerm;
     Predicate<Arrival> isHeld = arrival -> false;
 
     private final VirtualTime time = new VirtualTime();
@@ -234,17 +236,22 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Replaces the broker group by one with the same addresses and messages, but a new UUID. Leader lookups return the
-     * old UUID until {@link #advertiseNewGroupUuid}, as if they were slower than the client's other requests.
+     * Replaces the broker group by one with the same addresses and messages, but a new UUID or a much higher term. Leader lookups return the
+     * old values until {@link #advertiseNewGroupUuid}, as if they were slower than the client's other requests.
      */
-    public void simulateRestoreWithNewUuid() {
+    public void simulateRestore(boolean forcedRecovery) {
         IntStream.rangeClosed(1, servers.size()).forEach(this::kill);
-        groupUuid = DescribeClusterService.uuidToBytes(new UUID(2, 2));
+        if (forcedRecovery) {
+            recoveredTerm = HistoryTerms.JUMP;
+        } else {
+            groupUuid = DescribeClusterService.uuidToBytes(new UUID(2, 2));
+        }
         IntStream.rangeClosed(1, servers.size()).forEach(this::restart);
         leader(1);
     }
 
     public synchronized void advertiseNewGroupUuid() {
+        group.skippedTerms = recoveredTerm;
         group.uuid = groupUuid;
     }
 

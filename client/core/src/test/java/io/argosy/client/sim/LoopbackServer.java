@@ -39,7 +39,8 @@ final class LoopbackServer extends HandlerRegistry {
                 .directExecutor()
                 .maxInboundMessageSize(64 << 20)
                 .fallbackHandlerRegistry(new LoopbackServer(cluster, replica))
-                .intercept(new GroupUuidInterceptor(name -> Optional.of(cluster.groupUuid)))
+                .intercept(new GroupUuidInterceptor(name ->
+                        Optional.of(GroupUuidInterceptor.withHistory(cluster.groupUuid, cluster.recoveredTerm))))
                 .build()
                 .start();
     }

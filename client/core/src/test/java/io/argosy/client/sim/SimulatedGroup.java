@@ -64,6 +64,7 @@ public final class SimulatedGroup {
     int leaseRenewalRequestCount;
     private int leaderId;
     private long term;
+    long skippedTerms;
     private int batchVersion;
 
     record OffsetKey(String consumerGroup, String topic, int queueId) {
@@ -264,7 +265,7 @@ public final class SimulatedGroup {
         GroupView.Builder view = GroupView.newBuilder()
                 .setName(name)
                 .setGroupUuid(uuid)
-                .setTerm(leaderViews.get(id - 1).term)
+                .setTerm(skippedTerms + leaderViews.get(id - 1).term)
                 .setBatchVersion(batchVersion)
                 .setLeaderId(leaderViews.get(id - 1).leaderId);
         for (int each = 1; each <= hosts.size(); each++) {

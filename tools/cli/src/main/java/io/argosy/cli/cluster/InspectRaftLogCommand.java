@@ -349,11 +349,12 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             + RecordBackupProgress.decode(payload).progress().archivedIndex();
                 case BACKUP_TIMELINE ->
                     "timeline=" + BeginBackupTimeline.decode(payload).timeline().id();
-                case RESTORED ->
-                    MarkRestored.decode(payload)
-                            .continuedTimeline()
+                case RESTORED -> {
+                    MarkRestored restored = MarkRestored.decode(payload);
+                    yield restored.continuedTimeline()
                             .map(timeline -> "take-over of timeline=" + timeline)
-                            .orElse("copy");
+                            .orElse(restored.forcedRecovery() ? "forced recovery" : "copy");
+                }
                 case FORGET_TOPIC -> {
                     DeleteTopicProgress forget = DeleteTopicProgress.decode(payload);
                     body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());

@@ -7,6 +7,9 @@ import io.argosy.admin.FileErrorText;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.broker.hosts.ReplicaIdFile;
+import io.argosy.broker.restore.ForcedRecovery;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateStoreException;
 import io.argosy.cli.output.OfflineCommand;
@@ -24,10 +27,12 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -158,8 +163,15 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         }
         boolean usesHostList =
                 new ReplicaIdFile(new FileSystemDisk(), plan.source().directory()).exists();
-        loss.execute(plan);
+        int storedLevel = readState(plan.source().directory(), store -> new FeatureLevel(store).current())
+                .orElse(Feature.LEVEL_FIRST);
+        boolean protectsConsumers =
+                ForcedRecovery.execute(loss, plan, storedLevel, System.currentTimeMillis(), new SecureRandom());
         printPlan(survivors, Optional.of(plan), true);
+        if (!protectsConsumers) {
+            outputOptions.printNote("Stop all consumers before you start the survivors. Below feature level "
+                    + Feature.RESTORE_POINTS.level() + ", a consumer that keeps running can skip new messages");
+        }
         outputOptions.printNote("Start the survivors now. "
                 + (usesHostList
                         ? "Then start the other hosts with empty data directories; they join automatically"
@@ -193,12 +205,16 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
     }
 
     private static long readAppliedIndex(Path directory) throws IOException {
+        return readState(directory, RocksStateStore::durableAppliedIndex).orElse(0L);
+    }
+
+    private static <T> Optional<T> readState(Path directory, Function<RocksStateStore, T> reader) throws IOException {
         Path state = directory.resolve("state");
         if (!Files.isDirectory(state)) {
-            return 0;
+            return Optional.empty();
         }
         try (RocksStateStore store = RocksStateStore.open(state, STATE_MEMORY_BYTES)) {
-            return store.durableAppliedIndex();
+            return Optional.of(reader.apply(store));
         } catch (StateStoreException e) {
             throw new IOException("the state store in " + state + " cannot be opened", e);
         }
