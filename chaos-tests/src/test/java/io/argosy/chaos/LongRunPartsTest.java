@@ -49,7 +49,8 @@ class LongRunPartsTest {
 
     @Test
     void chaosPartsRunOneAtATimeBesideOtherParts() throws Exception {
-        String select = ". scripts/long-parts.sh; . scripts/long-run.sh; running_parts[9]=%s; first_startable_part chaos-2 raft";
+        String select =
+                ". scripts/long-parts.sh; . scripts/long-run.sh; running_parts[9]=%s; first_startable_part chaos-2 raft";
 
         assertThat(runInRoot(select.formatted("chaos-1"))).isEqualTo("raft\n");
         assertThat(runInRoot(select.formatted("broker"))).isEqualTo("chaos-2\n");

@@ -164,7 +164,11 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
                     .remotingPullCoordinator()
                     .onOffsetQuery(context, queue)
                     .orElse(0);
-            completion.complete(Math.max(offset.getAsLong(), resumeOffset));
+            long reported = Math.max(offset.getAsLong(), resumeOffset);
+            consumeService
+                    .restoreGuard()
+                    .ifPresent(guard -> guard.onOffsetReported(context, queue.topicId(), queue.queueId(), reported));
+            completion.complete(reported);
         } else {
             completion.reject(
                     ErrorCode.OFFSET_NOT_FOUND, "group " + queue.group() + " committed no offset in this queue");

@@ -79,11 +79,11 @@ public final class RestoredOffsetGuard {
         }
     }
 
-    /** Records that the consumer discards its offset, and continues at the committed one. */
+    /** Records a lookup of the committed offset. Only a pull shows that the consumer has discarded an undone offset. */
     void onResumed(Caller caller, GroupQueueKey queue) {
         if (recentRestoreIndex().isPresent()) {
             PerUserLruCache.Key key = consumerKey(caller, queue);
-            records.put(key.user(), key.digest(), ALL_OFFSETS_VALID);
+            records.put(key.user(), key.digest(), records.get(key.digest()) > 0 ? ALL_OFFSETS_VALID : 0);
         }
     }
 

@@ -34,6 +34,7 @@ import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.leader.share.QueueAssignmentCoordinator.Assignment;
+import io.argosy.broker.state.directory.BrokerGroupDirectory;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.CommittedOffset;
@@ -92,6 +93,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     private final BiConsumer<String, String> onUsed;
     private final ReconnectingConsumers reconnecting;
     private final GroupOffsets groupOffsets;
+    private final UndoneMemberTracker undoneMembers = new UndoneMemberTracker();
     private final Map<String, RebalancingGroup> groups = new ConcurrentHashMap<>();
 
     /** The term whose members are loaded. */
@@ -214,6 +216,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     @Override
     public void heartbeat(CallContext context, Membership membership, GroupCompletion<EmptyResult> completion) {
         serve(context, membership.group(), completion, group -> {
+            checkUndoneMember(context, membership, group);
             group.heartbeat(membership);
             completion.complete(EmptyResult.DONE);
         });
@@ -236,6 +239,7 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
             GroupCompletion<Map<QueueName, BrokerError>> completion) {
         String name = membership.group();
         serve(context, name, completion, group -> {
+            checkUndoneMember(context, membership, group);
             Optional<String> memberId = group.admitCommit(membership)
                     ? Optional.of(membership.member().memberId())
                     : Optional.empty();
@@ -437,6 +441,21 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         if (others.isEmpty()) {
             reconnecting.requireNoneExpected(group, topics);
             onUsed.accept(caller.identity().user(), group);
+        }
+    }
+
+    /** Records a member that a restore has removed, and rejects its later requests without a generation. */
+    private void checkUndoneMember(Caller caller, Membership claimed, RebalancingGroup group) {
+        // The restore of another broker group raises the coordinator epoch.
+        if (epoch == BrokerGroupDirectory.FIRST_EPOCH
+                && groupOffsets.restorePoints().firstIndexAfter(0).isEmpty()) {
+            return;
+        }
+        long nowNanos = progress.loop().nanoTime();
+        if (group.lacksMembersOf(claimed.generation())) {
+            undoneMembers.add(caller, claimed.group(), nowNanos);
+        } else if (claimed.generation() < 0 && undoneMembers.contains(caller, claimed.group(), nowNanos)) {
+            throw group.unknownMember();
         }
     }
 

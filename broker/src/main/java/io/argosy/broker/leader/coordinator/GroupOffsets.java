@@ -73,7 +73,6 @@ record GroupOffsets(TopicAccessChecker access, ConsumerGroupTable table, Restore
         completion.complete(found);
     }
 
-
     /** Lookups need this too, because Sarama attaches the epoch that it has looked up to all its later commits. */
     private CommittedOffset inCurrentEpoch(GroupQueueKey queue, CommittedOffset offset) {
         return restorePoints.inCurrentEpoch(offset, queue.topicId(), queue.queueId());

@@ -328,6 +328,11 @@ final class RebalancingGroup {
         }
     }
 
+    /** Returns whether the generation's members are gone without a rebalance, which would have begun a later generation. */
+    boolean lacksMembersOf(int claimedGeneration) {
+        return members.isEmpty() && claimedGeneration >= generation;
+    }
+
     void heartbeat(Membership membership) {
         renewSession(membership);
         rejectDuring(Phase.JOINING);
@@ -560,7 +565,7 @@ final class RebalancingGroup {
         return error(Reason.REBALANCING, "is rebalancing: join it again");
     }
 
-    private GroupError unknownMember() {
+    GroupError unknownMember() {
         return error(Reason.UNKNOWN_MEMBER, "does not have this consumer as a member: join it first");
     }
 

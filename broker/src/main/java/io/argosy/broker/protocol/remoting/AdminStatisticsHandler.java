@@ -214,7 +214,7 @@ final class AdminStatisticsHandler {
     }
 
     private static long consumedCount(GroupQueueInfo queue) {
-        return queue.getMaxOffset() - queue.getLag();
+        return queue.getNoCommittedOffset() ? queue.getMinOffset() : queue.getMaxOffset() - queue.getLag();
     }
 
     private static <T> long sum(List<T> items, ToLongFunction<T> value) {

@@ -32,8 +32,8 @@ final class AppliedQueue {
 
     private boolean commitRowStored;
 
-    /** The contents of that row, until they can be read from the store. */
-    private @Nullable CommittedOffset unwrittenCommit;
+    /** The contents of that row. A commit with metadata is kept only until it can be read from the store. */
+    private @Nullable CommittedOffset cachedCommit;
 
     AppliedQueue(StoredQueue key, QueueProgress progress, boolean hasCommitRow) {
         this.hasCommitRow = hasCommitRow;
@@ -47,8 +47,8 @@ final class AppliedQueue {
 
     void apply(ProgressChange change) {
         if (!(change instanceof ProgressChange.Advanced)) {
-            unwrittenCommit = change instanceof CommittedOffset commit && commit.needsOwnRow() ? commit : null;
-            hasCommitRow = unwrittenCommit != null;
+            cachedCommit = change instanceof CommittedOffset commit && commit.needsOwnRow() ? commit : null;
+            hasCommitRow = cachedCommit != null;
         }
         if (change instanceof ProgressChange.OffsetReset || change instanceof CommittedOffset) {
             dirtyAckChunks.addAll(storedAckChunks);
@@ -72,7 +72,7 @@ final class AppliedQueue {
     }
 
     Optional<CommittedOffset> committedOffset(StateStore store) {
-        return Optional.ofNullable(unwrittenCommit)
+        return Optional.ofNullable(cachedCommit)
                 .or(() -> hasCommitRow ? ConsumerProgressStore.loadCommit(store, key) : Optional.empty())
                 .or(() -> progress.resumeOffset().stream()
                         .mapToObj(offset -> new CommittedOffset(offset, ""))
@@ -81,7 +81,9 @@ final class AppliedQueue {
 
     /** Call this when the store has the batch that was passed to {@link #persist}. */
     void onWritten() {
-        unwrittenCommit = null;
+        if (cachedCommit != null && !cachedCommit.metadata().isEmpty()) {
+            cachedCommit = null;
+        }
     }
 
     private static void addRows(long first, long end, int size, Set<Long> rows) {
@@ -93,8 +95,8 @@ final class AppliedQueue {
     void persist(StateStore.Batch batch) {
         long base = progress.baseOffset();
         ConsumerProgressStore.putQueueHeader(batch, key, progress);
-        if (unwrittenCommit != null) {
-            ConsumerProgressStore.putCommit(batch, key, unwrittenCommit);
+        if (cachedCommit != null) {
+            ConsumerProgressStore.putCommit(batch, key, cachedCommit);
         } else if (commitRowStored && !hasCommitRow) {
             ConsumerProgressStore.deleteCommit(batch, key);
         }

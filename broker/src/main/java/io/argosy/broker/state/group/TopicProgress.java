@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * @param oldestMillis the store time of the oldest such message; empty if there is none
  * @param inFlight the number of messages delivered and not acknowledged
  * @param completedCount the number of messages acknowledged, skipped or deleted unread;
- *     {@code completedCount + lag} is the total ever written
+ *     {@code completedCount + lag} is the total ever written, except for queues that {@link QueueView#lacksOffset lack an offset}
  * @param deletedUnreadCount the number of messages deleted before the group read them; see {@link QueueView}
  */
 public record TopicProgress(
@@ -45,7 +45,7 @@ public record TopicProgress(
         for (QueueView queue : queues) {
             lag += queue.lag();
             inFlight += queue.inFlight();
-            done += queue.endOffset() - queue.lag();
+            done += queue.endOffset() - queue.unreadCount();
             deletedUnread += queue.deletedUnreadCount();
             oldestMillis = earlier(oldestMillis, oldestMillis(queue, times));
         }

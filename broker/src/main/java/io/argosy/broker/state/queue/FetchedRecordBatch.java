@@ -44,7 +44,6 @@ public record FetchedRecordBatch(long baseOffset, long endOffset, ByteBuffer bat
         return batch.getInt(RecordBatch.COUNT_POSITION);
     }
 
-
     public int sizeBytes() {
         return batch.limit();
     }

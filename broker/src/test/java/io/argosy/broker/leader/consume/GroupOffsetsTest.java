@@ -12,6 +12,7 @@ import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.ConsumerOffsetApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.GroupCoordinatorApi.Offsets;
+import io.argosy.broker.api.GroupError.Reason;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.session.ClientRegistry;
@@ -19,6 +20,7 @@ import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.TrimLog;
@@ -78,6 +80,22 @@ final class GroupOffsetsTest extends GroupCoordinatorFixture {
         assertThat(leader.raft.entries()).hasSize(entries + 1);
         assertThat(lookUp().result().offsets()).isEqualTo(valid);
         assertThat(lag()).isEqualTo(6);
+    }
+
+    /** These are aiokafka's requests. */
+    @Test
+    void memberThatARestoreRemovedCannotCommitWithoutItsGeneration() {
+        Client member = new Client("member");
+        stabilize(member);
+        leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
+        failOver();
+        Client withoutGeneration = new Client("member");
+
+        assertThat(member.heartbeat()).isEqualTo(Reason.UNKNOWN_MEMBER);
+        assertThat(withoutGeneration.commit(8).outcome).isEqualTo(Reason.UNKNOWN_MEMBER);
+
+        advanceTime(60);
+        assertThat(withoutGeneration.commit(8).outcome).isEqualTo(OK);
     }
 
     /** KafkaJS commits -2 or -1 to start again at the beginning or the end. */

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.leader.core.LogWriteMeter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -51,7 +52,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
     private void electLeader() {
         failOver();
         var records =
-                new ConsumerMetadataReplicator(leader.state.consumers(), leader.proposer, this, () -> true, loop, loop);
+                new ConsumerMetadataReplicator(leader.state.consumers(), leader.proposer, this, () -> true, loop, loop, LogWriteMeter.NONE);
         consumeService.setRestoreGuard(new RestoredOffsetGuard(leader.state, records, loop));
     }
 
@@ -64,6 +65,17 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
         assertThat(pull("a", 8)).isEqualTo("read 8");
         assertThat(pull("c", 8)).isEqualTo("back to 3");
+    }
+
+    @Test
+    void lookupOfTheCommittedOffsetDoesNotValidateAnUndoneOne() {
+        assertThat(pull("a", 8)).isEqualTo("back to 3");
+        commit("a", 3);
+
+        assertThat(committed("a")).isEqualTo(3);
+
+        assertThatThrownBy(() -> commit("a", 8)).hasMessageContaining("was restored");
+        assertThat(pull("a", 8)).isEqualTo("back to 3");
     }
 
     @Test
@@ -89,6 +101,7 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
         commit("b", 3);
         assertThat(committed("b")).isEqualTo(3);
+        assertThat(pull("b", 3)).isEqualTo("read 3");
         commit("b", 5);
         assertThat(committed("b")).isEqualTo(5);
     }

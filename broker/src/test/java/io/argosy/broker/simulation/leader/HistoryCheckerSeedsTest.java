@@ -21,9 +21,9 @@ class HistoryCheckerSeedsTest {
     private static final int SEEDS = LongRun.ENABLED ? 200 : 50;
 
     /** The first Kafka history whose log is large enough for {@link KafkaRestore}. */
-private static final long KAFKA_RESTORE_SEED = 106;
+    private static final long KAFKA_RESTORE_SEED = 106;
 
-/** Seeds that have exposed a bug in the broker or in the history checker. */
+    /** Seeds that have exposed a bug in the broker or in the history checker. */
     private static final long[] REGRESSION_SEEDS = {
         1_534_030,
         1_544_582,
@@ -66,7 +66,8 @@ private static final long KAFKA_RESTORE_SEED = 106;
         }
         Map<Script.Scenario, Long> lastSeeds = new EnumMap<>(Script.Scenario.class);
         seeds.forEach(seed -> lastSeeds.put(Script.Scenario.of(seed), seed));
-        return LongStream.concat(lastSeeds.values().stream().mapToLong(Long::longValue), LongStream.of(KAFKA_RESTORE_SEED));
+        return LongStream.concat(
+                lastSeeds.values().stream().mapToLong(Long::longValue), LongStream.of(KAFKA_RESTORE_SEED));
     }
 
     /** The ordinary run takes a sample without floods, which are slow. {@link #seeds} has one flood. */

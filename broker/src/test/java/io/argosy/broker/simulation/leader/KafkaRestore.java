@@ -68,12 +68,12 @@ final class KafkaRestore {
         }
         for (KafkaReader reader : readers) {
             for (int i = random.nextInt(4); i > 0; i--) {
-if (random.nextBoolean()) {
-reader.commitAndRestart();
-} else {
-reader.readToEnd();
-}
-}
+                if (random.nextBoolean()) {
+                    reader.commitAndRestart();
+                } else {
+                    reader.readToEnd();
+                }
+            }
         }
     }
 

@@ -37,6 +37,14 @@ final class TopicProgressTest {
     }
 
     @Test
+    void unreadMessagesWithoutACommittedOffsetAreNotCompleted() {
+        var queue = new QueueView(ORDERS_ID, 0, 0, 0, 0, 100, OptionalLong.empty(), 0, 100, true);
+
+        assertThat(TopicProgress.of(List.of(queue), (topicId, queueId, offset) -> OptionalLong.empty()))
+                .containsExactly(new TopicProgress(ORDERS_ID, 0, OptionalLong.empty(), 0, 0, 0));
+    }
+
+    @Test
     void fullyConsumedQueueHasNoOldestUnreadTime() {
         List<TopicProgress> progress =
                 TopicProgress.of(List.of(queue(ORDERS_ID, 0, 100, 0, 100)), (topic, queue, at) -> {
