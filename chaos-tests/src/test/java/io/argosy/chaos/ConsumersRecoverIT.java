@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import apache.rocketmq.v2.Code;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -90,8 +91,7 @@ class ConsumersRecoverIT {
             assertThat(assigned.committed(Set.of(PARTITION)).values())
                     .allSatisfy(offset -> assertThat(offset.offset()).isLessThanOrEqualTo(keptEnd));
             assertThatThrownBy(() -> simple.ack(leased))
-                    .isInstanceOf(ArgosyException.class)
-                    .hasMessageContaining("handle");
+                    .isInstanceOfSatisfying(ArgosyException.class, error -> assertThat(error.code()).as(error.toString()).isEqualTo(Code.INVALID_RECEIPT_HANDLE_VALUE));
             consumers.put("simple", () -> bodies(simple.receive(32, INVISIBLE)));
             awaitReceived(acknowledged);
         }
