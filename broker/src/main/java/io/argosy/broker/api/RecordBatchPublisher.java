@@ -34,7 +34,7 @@ public interface RecordBatchPublisher {
          * {@link ErrorCode#BAD_REQUEST}.
          *
          * @param batch must not change until {@link #flush} returns
-         * @param restartsSequence whether the batch is stored even if it does not follow its producer's last stored batch
+         * @param restartsSequence whether the batch is stored even if earlier batches of its producer are missing
          */
         void publish(QueueName queue, ByteBuffer batch, boolean restartsSequence, Completion<Result> completion);
 

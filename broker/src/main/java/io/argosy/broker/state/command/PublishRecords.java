@@ -13,7 +13,7 @@ import java.util.List;
  *
  * @param userHash see {@link #hashOfUser}
  * @param messageIdSeed a random number from which other protocols derive the message IDs of the records
- * @param restartsSequence whether the batch is stored even if it does not follow its producer's last stored batch
+ * @param restartsSequence whether the batch is stored even if earlier batches of its producer are missing
  */
 public record PublishRecords(
         long timestampMillis,

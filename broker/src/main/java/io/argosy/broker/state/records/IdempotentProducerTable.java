@@ -228,6 +228,15 @@ public final class IdempotentProducerTable {
                 .array();
     }
 
+    private static int nextSequence(ByteBuffer row) {
+        return RecordBatch.sequenceAfter(row.getInt(BATCHES_POSITION), row.getChar(BATCHES_POSITION + 4));
+    }
+
+    /** Sequence numbers have 31 bits, and wrap around. */
+    private static boolean isBefore(int sequence, int other) {
+        return ((sequence - other) << 1) < 0;
+    }
+
     /** Decides about a batch. If the result is {@link Status#STORED}, the caller must append it at {@code nextOffset}. */
     public RecordBatchOutcome admit(
             Key key, RecordBatch batch, boolean restartsSequence, long nextOffset, long logIndex, long nowMillis) {
@@ -241,14 +250,10 @@ public final class IdempotentProducerTable {
             }
         } else if (batch.producerEpoch() < row.getShort(EPOCH_POSITION)) {
             return RecordBatchOutcome.rejected(Status.STALE_EPOCH);
-        } else if (batch.baseSequence()
-                == RecordBatch.sequenceAfter(row.getInt(BATCHES_POSITION), row.getChar(BATCHES_POSITION + 4))) {
+        } else if (batch.baseSequence() == nextSequence(row)) {
             keptBytes = Math.min(row.limit() - BATCHES_POSITION, (BATCHES_MAX - 1) * BATCH_BYTES);
-        } else {
-            RecordBatchOutcome original = findOriginal(row, batch);
-            if (original.status() == Status.DUPLICATE || !restartsSequence) {
-                return original;
-            }
+        } else if (!restartsSequence || isBefore(batch.baseSequence(), nextSequence(row))) {
+            return findOriginal(row, batch);
         }
         ByteBuffer updated = ByteBuffer.allocate(BATCHES_POSITION + BATCH_BYTES + keptBytes);
         if (row.hasRemaining() && nowMillis - row.getLong(RENEWAL_TIME_POSITION) < RENEWAL_MILLIS) {

@@ -239,6 +239,13 @@ class ProduceHandlerTest {
     }
 
     @Test
+    void storedBatchNeverRestartsTheSequence() {
+        identifyAs("librdkafka");
+        IntStream.range(0, 7).forEach(this::send);
+        assertThat(Stream.of(1, 1, 7).map(this::send)).containsExactly(RETRY, RETRY, "offset 7");
+    }
+
+    @Test
     void onlyARetryOnTheSameConnectionRestartsTheSequence() {
         send(5);
         client.close();
