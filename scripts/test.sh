@@ -72,8 +72,8 @@ for name in "${names[@]}"; do
 done
 modules=$(printf %s "$tests" | cut -d ' ' -f 1 | sort -u)
 needed=$modules
-# This test reads the class files of all modules.
-[[ $tests != *.TestCodeRulesTest\ * ]] || needed=$(list_modules)
+# This test reads the class files of all modules, and Maven needs them to package the jars of an integration test.
+[[ $tests != *.TestCodeRulesTest\ * && $tests != *IT\ * ]] || needed=$(list_modules)
 # shellcheck disable=SC2086
 compile_tests $needed
 
