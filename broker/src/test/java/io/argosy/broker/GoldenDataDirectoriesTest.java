@@ -71,7 +71,8 @@ final class GoldenDataDirectoriesTest {
         LEVEL_18("level-18/fsync", FlushMode.FSYNC, "2026-12-29T06:00:00Z"),
         LEVEL_19("level-19/with-backup", FlushMode.FSYNC, "2026-12-29T20:00:00Z"),
         LEVEL_20("level-20/fsync", FlushMode.FSYNC, "2026-12-29T23:30:00Z"),
-        LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z");
+        LEVEL_20_WITH_BACKUP("level-20/with-backup", FlushMode.FSYNC, "2026-12-30T21:00:00Z"),
+        LEVEL_21("level-21/with-backup", FlushMode.FSYNC, "2026-12-31T04:30:00Z");
 
         private final String name;
         private final FlushMode flush;
@@ -94,7 +95,7 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
-    /** The ordinary run starts clusters from this version on, and only reads the data of earlier versions. */
+    /** The ordinary run starts clusters on the data of this version, and only reads that of the others. */
     private static final GoldenVersion LAST_RELEASE = GoldenVersion.LEVEL_20_WITH_BACKUP;
 
     private static final Pattern DERIVED_PROGRESS = Pattern.compile("^(progress .*) base \\d+ above \\d+(.*) lag \\d+");
@@ -341,6 +342,18 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
+    void featureLevel21DataKeepsRestorePointsCommitEpochsAndKafkaGroupNames() throws Exception {
+        try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_21, 1)) {
+            ReplicatedState state = replica.replicated();
+
+            assertThat(state.restores().points().firstIndexAfter(0)).isPresent();
+            assertThat(state.consumerGroups().committedOffset(GoldenLevel21Features.COMMITTED_QUEUE))
+                    .contains(GoldenLevel21Features.COMMIT);
+            assertThat(state.consumerGroups().groups()).contains(GoldenLevel21Features.GROUP);
+        }
+    }
+
+    @Test
     void featureLevel20DataKeepsKeylessMarksTheDirectoryAndOnlyTheMembersOfItsEpoch() throws Exception {
         try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_20, 1)) {
             var groups = replica.replicated().consumerGroups();
@@ -475,7 +488,7 @@ final class GoldenDataDirectoriesTest {
 
     static List<GoldenVersion> servedVersions() {
         return Stream.of(GoldenVersion.values())
-                .filter(version -> LongRun.ENABLED || version.isAtLeast(LAST_RELEASE))
+                .filter(version -> LongRun.ENABLED || version == LAST_RELEASE)
                 .toList();
     }
 

@@ -12,6 +12,7 @@ import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
@@ -61,6 +62,7 @@ final class GoldenFeatures {
 
     void writeSampleData(boolean withSearchFiles) throws Exception {
         writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
+        writer.commit(new MarkRestored(GoldenWriter.now(), 0, Optional.empty(), true));
         writer.commit(
                 new CreateTopic(GoldenWriter.now(), "steps", 2, LONG_RETENTION, FullLogPolicy.REFUSE, TopicType.FIFO));
         for (String topic : List.of("reminders", "payments", "receipts", "ledger", "broken")) {

@@ -1,11 +1,11 @@
 package io.argosy.chaos;
 
-import apache.rocketmq.v2.Code;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import apache.rocketmq.v2.Code;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;
@@ -91,7 +91,11 @@ class ConsumersRecoverIT {
             assertThat(assigned.committed(Set.of(PARTITION)).values())
                     .allSatisfy(offset -> assertThat(offset.offset()).isLessThanOrEqualTo(keptEnd));
             assertThatThrownBy(() -> simple.ack(leased))
-                    .isInstanceOfSatisfying(ArgosyException.class, error -> assertThat(error.code()).as(error.toString()).isEqualTo(Code.INVALID_RECEIPT_HANDLE_VALUE));
+                    .isInstanceOfSatisfying(
+                            ArgosyException.class,
+                            error -> assertThat(error.code())
+                                    .as(error.toString())
+                                    .isEqualTo(Code.INVALID_RECEIPT_HANDLE_VALUE));
             consumers.put("simple", () -> bodies(simple.receive(32, INVISIBLE)));
             awaitReceived(acknowledged);
         }

@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.leader.core.LogWriteMeter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +14,7 @@ import io.argosy.broker.api.PullByOffsetApi.PullRequest;
 import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RawFilterExpression;
+import io.argosy.broker.leader.core.LogWriteMeter;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
@@ -51,8 +51,8 @@ final class RestoredOffsetGuardTest extends ConsumerGroupFixture {
 
     private void electLeader() {
         failOver();
-        var records =
-                new ConsumerMetadataReplicator(leader.state.consumers(), leader.proposer, this, () -> true, loop, loop, LogWriteMeter.NONE);
+        var records = new ConsumerMetadataReplicator(
+                leader.state.consumers(), leader.proposer, this, () -> true, loop, loop, LogWriteMeter.NONE);
         consumeService.setRestoreGuard(new RestoredOffsetGuard(leader.state, records, loop));
     }
 
