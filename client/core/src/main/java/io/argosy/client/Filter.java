@@ -4,7 +4,6 @@ import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
 import io.argosy.wire.protocol.TagWildcards;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,7 +14,6 @@ public final class Filter {
     public static final Filter ALL = new Filter(FilterType.TAG, "*");
 
     private static final Logger log = LoggerFactory.getLogger(Filter.class);
-    private static final Pattern WILDCARD_INSIDE_WORD = Pattern.compile("[^.][*#]|[*#][^.]");
 
     private final FilterType type;
     private final String expression;
@@ -61,7 +59,7 @@ public final class Filter {
         }
         StringJoiner condition = new StringJoiner(" OR ");
         for (String pattern : patterns) {
-            if (pattern.isEmpty() || WILDCARD_INSIDE_WORD.matcher(pattern).find()) {
+            if (!TagWildcards.isPattern(pattern)) {
                 throw new IllegalArgumentException("invalid tag pattern '" + pattern
                         + "': it must not be empty, and * and #" + " must stand alone between dots, as in orders.*.eu");
             }

@@ -689,7 +689,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 request.kind,
                 "");
         batch.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
-        // A message that is passed from one closing consumer to the next must not start its wait anew each time.
+        // A message that is passed from one closing consumer to the next must not restart its wait each time.
         batch.urgent |= queue.firstDelivery(first, first + 1)
                 .filter(known -> known.cleanCloses > 1)
                 .isPresent();

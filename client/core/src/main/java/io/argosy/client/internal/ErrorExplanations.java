@@ -115,8 +115,8 @@ final class ErrorExplanations {
             case 41301 -> "send a smaller body; the limit is 4 MiB unless the cluster says otherwise";
             case 41302 -> "give the message at least one byte";
             case 43101 -> "properties, keys and tag together are limited to 16 KiB and 128 entries";
-            case 40002 -> "topic names have 1 to 127 letters, digits, '_', '-', '%' or '|'";
-            case 40003 -> "group names have 1 to 120 letters, digits, '_', '-', '%' or '|'";
+            case 40002 -> "topic names have 1 to 127 letters, digits, '.', '_', '-', '%' or '|'";
+            case 40003 -> "group names have 1 to 120 letters, digits, '.', '_', '-', '%' or '|'";
             case 42900 -> "try again later";
             case 50002 -> "the cluster is busy or has no leader; try again later";
             case 50100, 50500 -> "this server version does not support it";

@@ -42,7 +42,7 @@ final class MessageFilterOptions {
     Optional<String> wildcardWarning() {
         return TagWildcards.firstIn(String.join(" || ", tags))
                 .map(tag -> "warning: --tag has no wildcards, and a consumer group skips messages with other tags."
-                        + " For a pattern, use --where \"TAGS MATCHES '" + tag + "'\"");
+                        + " For a pattern, use --where \"" + TagWildcards.suggestedFilter(tag) + "\"");
     }
 
     String sql() {

@@ -226,6 +226,7 @@ final class PriorityAndExpirySettingsTest extends ClusterPerClass {
     void wildcardInATagFilterIsExplained() {
         runOk("produce tagged -m a --tag a.b");
         runOk("message list tagged --tag a.*").assertErrContains("--tag has no wildcards");
+        runOk("message list tagged --tag a*").assertErrContains("TAGS MATCHES 'WORD.*'");
         PushConsumer consumer = client.pushConsumer("literal")
                 .subscribe("tagged", Filter.tags("a.*"))
                 .listener(message -> ConsumeResult.SUCCESS)

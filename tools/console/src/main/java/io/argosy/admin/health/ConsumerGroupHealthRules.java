@@ -78,9 +78,21 @@ public final class ConsumerGroupHealthRules {
                 .forEach(all::add);
         var own = deadLetters.stream().filter(totals -> totals.group().equals(measurements.name()));
         findIssues(List.of(), own.toList()).forEach(issue -> all.add(rules.withExpiryAdvice(issue)));
-        return all.isEmpty()
-                ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", issueDetails()))
-                : all;
+        return all.isEmpty() ? List.of(rules.noLagIssue()) : all;
+    }
+
+    private HealthIssue noLagIssue() {
+        long unknown = itemsOfGroupDescription(DescribeGroupResponse::getQueuesList)
+                .filter(queue -> queue.getNoCommittedOffset() && queue.getMaxOffset() > queue.getMinOffset())
+                .count();
+        return unknown == 0
+                ? issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", issueDetails())
+                : issue(
+                        HealthIssueKind.KEEPS,
+                        "The lag is unknown in " + formatCount(unknown, "queue")
+                                + " with messages but no committed offset. No other queue lags.",
+                        "",
+                        issueDetails().put("queues", unknown));
     }
 
     private List<HealthIssue> allIssues() {
@@ -400,9 +412,13 @@ public final class ConsumerGroupHealthRules {
                         HealthIssueKind.WILDCARD_TAG,
                         "A tag filter of " + topic + " contains " + tag + ", which matches only that exact tag."
                                 + " Messages that match no filter are skipped.",
-                        "For a pattern, use the SQL filter TAGS MATCHES '" + tag
-                                + "'. To receive skipped messages, rewind with 'argosy group seek'.",
-                        issueDetails().put("topic", topic).put("tag", tag)));
+                        "For a pattern, use the SQL filter " + TagWildcards.suggestedFilter(tag)
+                                + ". To receive skipped messages, rewind with 'argosy group seek'."
+                                + " If no consumer uses the tag any more, remove it with 'argosy group drop-filter'.",
+                        issueDetails()
+                                .put("topic", topic)
+                                .put("tag", tag)
+                                .put("expression", TagWildcards.suggestedFilter(tag))));
     }
 
     private HealthIssue pendingRetriesIssue(RetryBacklog retries) {

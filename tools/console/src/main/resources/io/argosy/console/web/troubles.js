@@ -52,7 +52,7 @@ const words = {
   DIFFERENT_FILTERS: ['Consumers of {t} use different filters', '{t} 的消费者使用不同的过滤条件', t => [`消费者分摊 ${t.topic} 的队列，但过滤条件不同：${t.client} 使用 ${t.detail}，${t.otherClient} 使用 ${t.otherDetail}。各自队列中只匹配对方过滤条件的消息会被永久跳过；使用 SQL92 过滤条件的 Push 消费者则会收到这些消息。`, align]],
   DIFFERENT_TOPICS: ['Consumers of {t} subscribe to different topics', '{t} 的消费者订阅了不同的主题', t => [`消费者 ${t.client} 订阅了 ${t.topic}，而 ${t.otherClient} 没有订阅。分配给 ${t.otherClient} 的 ${t.topic} 队列无人读取。`, align]],
   SAME_CLIENT_ID: ['Two consumers of {t} use the same client ID', '{t} 有两个消费者使用相同的客户端 ID', t => [`位于 ${t.detail} 和 ${t.otherDetail} 的两个消费者使用相同的客户端 ID ${t.client}。它们读取相同的队列，消息会被处理两次。`, '请用 setInstanceName 或 -Drocketmq.client.name 为每个进程设置不同的实例名。']],
-  WILDCARD_TAG: ['A tag filter of {t} looks like a pattern', '{t} 的 Tag 过滤条件含有通配符', t => [`${t.topic} 的 Tag 过滤条件含有 ${t.tag}，它只匹配完全相同的 Tag。不匹配任何过滤条件的消息会被跳过。`, `要使用通配模式，请改用 SQL 过滤条件 TAGS MATCHES '${t.tag}'。要收到已跳过的消息，请用 argosy group seek 回退位点。`]],
+  WILDCARD_TAG: ['A tag filter of {t} looks like a pattern', '{t} 的 Tag 过滤条件含有通配符', t => [`${t.topic} 的 Tag 过滤条件含有 ${t.tag}，它只匹配完全相同的 Tag。不匹配任何过滤条件的消息会被跳过。`, `要使用通配模式，请改用 SQL 过滤条件 ${t.expression}。要收到已跳过的消息，请用 argosy group seek 回退位点。如果已没有消费者使用该 Tag，请用 argosy group drop-filter 删除它。`]],
   EXPIRED_BACKLOG: ['The lag of {t} includes expired messages', '{t} 的堆积中有过期消息', t => [`${t.topic} 的堆积中${t.more ? '至少' : ''}有 ${n(t.messages)} 条消息已过期，不会再投递。`, `消费者读到过期消息时才会移除它们。它们会移入死信队列，除非消费组选择丢弃：${argosy('group', 'alter', '--if-expired', 'discard', ...positional(t.thing))}`]],
   DISJOINT_SUBSCRIPTIONS: ['Consumers of {t} have unrelated subscriptions', '{t} 的消费者订阅互不相关', t => [`${t.client} 读取 ${t.detail}，${t.otherClient} 读取 ${t.otherDetail}。每种订阅都会读取全部队列，但只有另一方的消费者在运行时，它的消息和重试消息可能丢失。`, '请为每种订阅使用单独的消费组。']],
   NOT_KNOWN: ['Some health checks could not run', '有些情况无法查看', t => ['集群没有回答全部请求，这里可能漏掉了异常。', '', t.what]],
@@ -87,7 +87,7 @@ const words = {
   DEAD_LETTERS_DELETED: ['Dead letters of {t} were deleted', '{t} 有死信被删除', t => [`有 ${n(t.messages)} 条死信未经重新投递就被删除了。`, `请尽早重新投递死信，或调大主题 ${t.topic} 的保留时间或预留空间。`]],
   DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, '请启动它的消费者。如果当时日志已满，请调大 raft.maxBytes 或它的预留空间；否则请调大它的保留时间。']],
   UNPROTECTED: ['Security or redundancy can be improved', '集群的防护还可以加强', t => ['权限、加密、集群密钥或副本数量的设置还可以更稳妥。', '', t.what]],
-  KEEPS: ['{t} is keeping up', '{t} 正常', () => ['一切正常，跟得上。', '']],
+  KEEPS: ['{t} is keeping up', '{t} 正常', t => [t.queues ? `${t.queues} 个队列有消息但没有已提交位点，其堆积未知。其他队列没有落后。` : '一切正常，跟得上。', '']],
 };
 
 export const issueTitle = t => say(words[t.code][0], words[t.code][1], { t: t.thing, topic: t.topic, of: t.thing && L(` of ${t.thing}`, `${t.thing} `) });

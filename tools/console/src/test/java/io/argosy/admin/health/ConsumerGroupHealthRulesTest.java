@@ -7,9 +7,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.health.GroupMeasurements.DisconnectedConsumer;
+import io.argosy.proto.v1.DescribeGroupResponse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -59,6 +61,27 @@ class ConsumerGroupHealthRulesTest {
         assertThat(issueKinds(withRates(100, 100))).containsExactly("KEEPS");
         assertThat(ConsumerGroupHealthRules.findIssues(List.of(withRates(100, 100)), List.of()))
                 .isEmpty();
+    }
+
+    @Test
+    void messagesWithoutACommittedOffsetDoNotCountAsKeepingUp() {
+        var description = DescribeGroupResponse.newBuilder();
+        description.addQueuesBuilder().setMaxOffset(3).setNoCommittedOffset(true);
+        row.put("lag", 0).put("lagSeconds", 0);
+        GroupMeasurements idle = singleSample();
+        var measurements = new GroupMeasurements(
+                idle.name(),
+                idle.stats(),
+                idle.consumeRate(),
+                idle.arrivalRate(),
+                0,
+                List.of(),
+                Optional.of(description.build()));
+
+        assertThat(ConsumerGroupHealthRules.explain(measurements, List.of(), List.of()))
+                .singleElement()
+                .asString()
+                .contains("The lag is unknown in 1 queue");
     }
 
     @Test
