@@ -259,7 +259,9 @@ final class GoldenDataDirectoriesTest {
                     .anyMatch(line ->
                             line.endsWith(RocketMqGrpcOrders.orderBody(GoldenBackup.ORDER_NUMBER_AFTER_CHECKPOINT)));
             if (written.isAtLeast(GoldenVersion.LEVEL_19)) {
-                assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE + 1);
+                // From level 21 on, a restore removes the members.
+                assertHasKafkaState(
+                        replica, GoldenLevel19Features.NEXT_SEQUENCE + 1, !written.isAtLeast(GoldenVersion.LEVEL_21));
             }
         }
         try (LocalCluster cluster = reopen(written, restored, 1)) {
@@ -337,7 +339,7 @@ final class GoldenDataDirectoriesTest {
     @Test
     void featureLevel19DataKeepsKafkaBatchesProducersAndGenerations() throws Exception {
         try (StoppedReplica replica = unzipAndOpen(GoldenVersion.LEVEL_19, 1)) {
-            assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE);
+            assertHasKafkaState(replica, GoldenLevel19Features.NEXT_SEQUENCE, true);
         }
     }
 
@@ -371,7 +373,8 @@ final class GoldenDataDirectoriesTest {
         }
     }
 
-    private static void assertHasKafkaState(StoppedReplica replica, int nextSequence) throws IOException {
+    private static void assertHasKafkaState(StoppedReplica replica, int nextSequence, boolean hasMembers)
+            throws IOException {
         int topicId = GoldenLevel19Features.TOPIC_ID;
         String group = GoldenLevel19Features.GROUP;
         RecordBatch sent = GoldenLevel19Features.inexactRecord().build();
@@ -384,7 +387,13 @@ final class GoldenDataDirectoriesTest {
         String groupWithMembers = state.consumerGroups().coordinatorEpoch() == GoldenLevel20Features.EPOCH
                 ? GoldenLevel20Features.GROUP
                 : group;
-        assertThat(state.consumerGroups().generation(groupWithMembers)).isEqualTo(GoldenLevel19Features.GENERATION);
+        var generation = state.consumerGroups().generation(groupWithMembers);
+        if (hasMembers) {
+            assertThat(generation).isEqualTo(GoldenLevel19Features.GENERATION);
+        } else {
+            assertThat(generation.number()).isEqualTo(GoldenLevel19Features.GENERATION.number());
+            assertThat(generation.members()).isEmpty();
+        }
         assertThat(state.consumerGroups().committedOffset(new GroupQueueKey(group, topicId, 0)))
                 .contains(GoldenLevel19Features.OFFSET);
         assertThat(state.queues().rangeAt(topicId, 0, 1).orElseThrow().maxRecordTimeMillis())
