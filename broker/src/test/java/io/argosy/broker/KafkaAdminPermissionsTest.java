@@ -133,7 +133,7 @@ final class KafkaAdminPermissionsTest {
             setUsers(server, AccessMode.ACCESS_MODE_LOG);
             try (var app = KafkaAdminClient.logIn(server.broker, "app", SECRET)) {
                 app.admin()
-                        .describeConsumerGroups(List.of("a%own", "b%foreign", "invalid name"))
+                        .describeConsumerGroups(List.of("a%own", "b%foreign", "invalid*name"))
                         .all()
                         .get();
                 assertThat(app.sizes()).isNotEmpty();
