@@ -100,8 +100,8 @@ jvm_flags() {
         echo "-Xms$((heap / 3))m -Xmx${heap}m -XX:MaxDirectMemorySize=$((heap / 2))m"
       fi
       case $(chosen_collector) in
-        # Long pauses cause elections (docs/adr/0065). Some JDKs, such as Oracle's, lack Shenandoah.
-        '') if has_shenandoah; then echo "-XX:+UseShenandoahGC"; else echo "-XX:+UseG1GC -XX:MaxGCPauseMillis=30"; fi ;;
+        # Long pauses cause elections (docs/adr/0065). Shenandoah needs a large enough heap, and Oracle's JDK lacks it.
+        '') if [ "$memory_mib" -ge 900 ] && has_shenandoah; then echo "-XX:+UseShenandoahGC"; else echo "-XX:+UseG1GC -XX:MaxGCPauseMillis=30"; fi ;;
         # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
         *Serial*) echo "-Xmn$((heap * 5 / 24))m -XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3" ;;
       esac

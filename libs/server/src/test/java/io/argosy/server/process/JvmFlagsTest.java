@@ -38,6 +38,17 @@ final class JvmFlagsTest {
         assertThat(output).containsPattern("Using (" + collector + ")");
     }
 
+    @ParameterizedTest
+    @CsvSource({"512, G1", "1024, Shenandoah"})
+    void collectorDependsOnTheMemory(int memoryMib, String collector) throws Exception {
+        String script =
+                ". ../../scripts/jvm.sh; find_java; find_memory() { memory_mib=%s; }; has_shenandoah() { :; }; jvm_flags broker";
+        Process shell = new ProcessBuilder("sh", "-c", script.formatted(memoryMib)).start();
+
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("-XX:+Use" + collector + "GC");
+    }
+
     @Test
     void jvmThatIgnoresUnknownOptionsIsNotAssumedToHaveShenandoah() throws Exception {
         String script = ". ../../scripts/jvm.sh; java=true; has_shenandoah";
