@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.RecordReader.OffsetQuery;
-import io.argosy.broker.api.RecordReader.OffsetResult;
 import io.argosy.broker.api.RecordReader.Target;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Handles one ListOffsets request. */
-final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResult> {
+final class ListOffsetsHandler extends OffsetLookupCall<ListOffsets.Response> {
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
     private static final long MAX_TIMESTAMP = -3;
@@ -32,24 +31,19 @@ final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResu
             var ofTopic = counts.computeIfAbsent(topic.name(), name -> new HashMap<>());
             topic.partitions().forEach(partition -> ofTopic.merge(partition.partitionIndex(), 1, Integer::sum));
         }
-        List<OffsetQuery> queries = new ArrayList<>();
         for (ListOffsets.RequestTopic topic : request.topics()) {
             var ofTopic = requireNonNull(counts.get(topic.name()));
             for (ListOffsets.RequestPartition partition : topic.partitions()) {
                 KafkaError error = ofTopic.getOrDefault(partition.partitionIndex(), 0) > 1
                         ? call.rejected(KafkaError.INVALID_REQUEST, "the request names a partition more than once")
                         : check(partition);
-                rejections.add(error);
-                if (error == KafkaError.NONE) {
-                    long time = partition.timestamp();
-                    queries.add(new OffsetQuery(
-                            new QueueName(topic.name(), partition.partitionIndex()), targetOf(time), time));
-                }
+                long time = partition.timestamp();
+                addPartition(
+                        error,
+                        new OffsetQuery(new QueueName(topic.name(), partition.partitionIndex()), targetOf(time), time));
             }
         }
-        if (reservePartitions()) {
-            session().findOffsets(call.context(), queries, this);
-        }
+        findOffsets();
     }
 
     private KafkaError check(ListOffsets.RequestPartition partition) {
@@ -66,25 +60,16 @@ final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResu
         return timestamp == LATEST ? Target.END : timestamp == EARLIEST ? Target.START : Target.HIGHEST_TIME;
     }
 
-    /** Some clients do not retry this request after a storage error. */
     @Override
-    KafkaError unreadable() {
-        return KafkaError.NOT_LEADER_OR_FOLLOWER;
-    }
-
-    @Override
-    public void complete(List<OffsetResult> results) {
-        Iterator<KafkaError> rejection = rejections.iterator();
-        Iterator<OffsetResult> found = results.iterator();
+    ListOffsets.Response toResponse(Iterator<PartitionOffset> results) {
         List<ListOffsets.ResponseTopic> topics = new ArrayList<>();
         for (ListOffsets.RequestTopic topic : request.topics()) {
             List<ListOffsets.ResponsePartition> partitions = new ArrayList<>();
             for (ListOffsets.RequestPartition partition : topic.partitions()) {
-                KafkaError error = rejection.next();
-                OffsetResult result = error == KafkaError.NONE ? found.next() : OffsetResult.NONE;
+                PartitionOffset result = results.next();
                 partitions.add(new ListOffsets.ResponsePartition(
                         partition.partitionIndex(),
-                        result.error().map(this::toKafkaError).orElse(error),
+                        result.error(),
                         result.timeMillis(),
                         result.offset(),
                         result.offset() < 0 ? NO_EPOCH : services.reader().historyEpoch()));
@@ -93,6 +78,6 @@ final class ListOffsetsHandler extends ReadCall<ListOffsets.Response, OffsetResu
             topics.add(new ListOffsets.ResponseTopic(
                     topic.name(), partitions.stream().distinct().toList()));
         }
-        call.respond(new ListOffsets.Response(0, topics));
+        return new ListOffsets.Response(0, topics);
     }
 }
