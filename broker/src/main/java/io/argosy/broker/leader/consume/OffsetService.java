@@ -44,20 +44,17 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             consumeService.restoreGuard().ifPresent(guard -> guard.admitCommit(context, queue, offset));
         }
         reader.onCommitted(offset);
-        consumeService
-                .loop()
-                .execute(() -> new ProgressLog(consumeService)
-                        .chargeCommit(context, queue.group(), Map.of(target.queue(), new CommittedOffset(offset, ""))));
         long before =
                 consumeService.dependencies().groupTable().pullOffset(queue).orElse(offset);
-        if (target.usesRemotingProtocol()) {
-            ProgressChange change = progressChangeForRemotingCommit(
-                    queue, consumeService.remotingPullCoordinator().commit(context, queue, offset));
-            consumeService.runOnLeaderLoop(completion, () -> propose(queue, change, completion));
-        } else {
-            consumeService.runOnLeaderLoop(
-                    completion, () -> propose(queue, progressChangeForPullCommit(queue, offset), completion));
-        }
+        Optional<ProgressChange> remotingChange = target.usesRemotingProtocol()
+                ? Optional.of(progressChangeForRemotingCommit(
+                        queue, consumeService.remotingPullCoordinator().commit(context, queue, offset)))
+                : Optional.empty();
+        consumeService.runOnLeaderLoop(completion, () -> {
+            new ProgressLog(consumeService)
+                    .chargeCommit(context, queue.group(), Map.of(target.queue(), new CommittedOffset(offset, "")));
+            propose(queue, remotingChange.orElseGet(() -> progressChangeForPullCommit(queue, offset)), completion);
+        });
         consumeService.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int)
                 Math.max(0, offset - before));
     }
