@@ -94,7 +94,7 @@ public final class ConsumerMetadataReplicator {
                 dropOldChangesOfBusiestUser();
             }
         }
-        logWrites.charge(user, LogWriteMeter.Kind.PROGRESS, LogWriteMeter.ENTRY_BYTES + user.length());
+        logWrites.charge(user, LogWriteMeter.Kind.PROGRESS, LogWriteMeter.entryBytes(user));
         flush();
     }
 

@@ -170,10 +170,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     }
 
     private void chargeLeaseChanges(CallContext context, ActiveSubscription subscription, long count, String texts) {
-        long bytes = LogWriteMeter.ENTRY_BYTES
-                + count * LogWriteMeter.CHANGE_BYTES
-                + subscription.key.group().length()
-                + texts.length();
+        long bytes = LogWriteMeter.entryBytes(subscription.key.group() + texts) + count * LogWriteMeter.CHANGE_BYTES;
         consumeService
                 .dependencies()
                 .topicAccess()

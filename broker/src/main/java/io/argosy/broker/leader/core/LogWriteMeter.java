@@ -2,6 +2,7 @@ package io.argosy.broker.leader.core;
 
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.state.group.CommittedOffset;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
@@ -27,6 +28,11 @@ public interface LogWriteMeter {
         DELIVERY,
         /** Admin changes and their audit events. */
         ADMIN
+    }
+
+    /** Returns the estimated size of a small log entry with these texts. */
+    static int entryBytes(String texts) {
+        return ENTRY_BYTES + texts.getBytes(StandardCharsets.UTF_8).length;
     }
 
     void charge(String user, Kind kind, long bytes);

@@ -291,9 +291,8 @@ public final class DeadLetterMover {
             finishOnLoop(move, "it cannot be read: " + e.getMessage());
             return;
         }
-        int bytes = LogWriteMeter.ENTRY_BYTES
-                + messages.get(0).bytes().remaining()
-                + move.lease.failure().length();
+        int bytes = LogWriteMeter.entryBytes(move.lease.failure())
+                + messages.get(0).bytes().remaining();
         propose(
                 move,
                 release,

@@ -136,7 +136,7 @@ public final class UserQuotaRegistry implements LogWriteMeter {
                         group, each.getKey(), each.getValue(), endOffsets.applyAsLong(each.getKey()), now);
             }
             if (bytes > 0) {
-                quota.charge(Kind.PROGRESS, ENTRY_BYTES + group.length() + bytes, now);
+                quota.charge(Kind.PROGRESS, LogWriteMeter.entryBytes(group) + bytes, now);
             }
         });
     }

@@ -164,6 +164,14 @@ class QuotaThrottlingTest {
         assertThat(isFreeCommit(10, "x".repeat(129))).isFalse();
     }
 
+    @Test
+    void textIsChargedByItsUtf8Bytes() {
+        quotas.chargeCommit(
+                "large", "订".repeat(200), Map.of(new QueueName("t", 0), new CommittedOffset(1, "")), queue -> 10);
+
+        assertThat(quotas.quotaOf("large").orElseThrow().inboundBytes()).isGreaterThan(600);
+    }
+
     private boolean isFreeCommit(long offset, String metadata) {
         UserQuota quota = quotas.quotaOf("large").orElseThrow();
         long before = quota.inboundBytes();
