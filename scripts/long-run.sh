@@ -70,6 +70,8 @@ await_fewer_parts_than() {
         wait "$group" 2>/dev/null || true
         stop_clusters "chaos-tests/target/work/$name"
       fi
+      # Otherwise the shell would print that the job has ended.
+      jobs >/dev/null
       unset "running_parts[$group]"
       record_part "$name" $elapsed
     done
