@@ -33,7 +33,7 @@ final class OrderingUnderFaultsTest {
 
     @Test
     void messageGroupsStayInOrderAndContinueAfterFaultsEnd() {
-        SimulatedClients.forEachSeed(LongRun.ENABLED ? 40 : 5, seed -> new Simulation(seed).run());
+        SimulatedClients.forEachSeed(LongRun.ENABLED ? 40 : 2, seed -> new Simulation(seed).run());
     }
 
     private static final class Simulation {

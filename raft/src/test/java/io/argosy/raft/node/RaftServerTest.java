@@ -139,15 +139,18 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("R45")
     @Tag("R54")
-    void partitionedLeaderStepsDownAndItsPendingProposalsResolveAfterItRejoins() throws IOException {
+    void partitionedLeaderAnswersNoReadsAndItsPendingProposalsResolveAfterItRejoins() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int old = replicas.leader();
             network.isolate(Replicas.id(old));
             CompletableFuture<ProposeResult> lost = Replicas.propose(replicas.node(old), "lost");
+            CompletableFuture<Long> read = replicas.node(old).readIndex();
             await().until(() -> replicas.runningIds().stream()
                     .anyMatch(n -> n != old && replicas.node(n).status().isLeader()));
             await().until(() -> !replicas.node(old).status().isLeader());
+            assertThatThrownBy(read::join).hasCauseInstanceOf(RaftNode.NotLeaderException.class);
             assertThat(lost).isNotDone();
             replicas.commit("kept");
 
@@ -185,19 +188,6 @@ class RaftServerTest {
                             () -> replicas.node(replicas.follower()).readIndex().join())
                     .isInstanceOf(CompletionException.class)
                     .hasCauseInstanceOf(RaftNode.NotLeaderException.class);
-        }
-    }
-
-    @Test
-    @Tag("R45")
-    void leaderWithoutFollowersAnswersNoReads() throws IOException {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            int leader = replicas.leader();
-            network.isolate(Replicas.id(leader));
-
-            CompletableFuture<Long> read = replicas.node(leader).readIndex();
-
-            assertThatThrownBy(read::join).hasCauseInstanceOf(RaftNode.NotLeaderException.class);
         }
     }
 
@@ -395,12 +385,12 @@ class RaftServerTest {
     @Test
     void fullLogRejectsProposalsAsBusyButServesReads() throws IOException {
         try (Replicas replicas = threeReplicas()
-                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 6 << 20))
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
                 .bootstrapped()) {
             RaftServer leader = replicas.leaderNode();
 
             assertDiskFull(proposeUntilRejected(leader));
-            assertThat(leader.status().logBytes()).isLessThan(6 << 20);
+            assertThat(leader.status().logBytes()).isLessThan(2 << 20);
             assertThat(leader.log().read(1, 1).join()).hasSize(1);
             assertThat(leader.readIndex().join()).isPositive();
             assertThat(replicas.exitCodes).isEmpty();

@@ -69,7 +69,7 @@ final class Replicas implements AutoCloseable {
 
     private RaftConfig.ElectionTiming timing;
     private RaftConfig.StorageConfig storage =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30);
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1L << 30);
     private RaftConfig.ReplicationLimits limits =
             new RaftConfig.ReplicationLimits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
 

@@ -3,6 +3,7 @@ package io.argosy.raft.node;
 import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -11,6 +12,7 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.transport.BulkTransferMessages;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -73,6 +75,7 @@ class SnapshotTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void followerBehindTheLogStartCatchesUpBySnapshot(boolean grpc) throws Exception {
+        assumeTrue(grpc || LongRun.ENABLED, LongRun.SKIP_REASON);
         try (Replicas replicas = threeReplicas(grpc).bootstrapped()) {
             int behind = replicas.follower();
             replicas.commit("before");
@@ -178,7 +181,7 @@ class SnapshotTest {
     @Tag("R26")
     void followerCatchesUpBySnapshotRepeatedly() throws Exception {
         try (Replicas replicas = threeReplicas(false).bootstrapped()) {
-            for (int round = 0; round < 4; round++) {
+            for (int round = 0; round < (LongRun.ENABLED ? 4 : 2); round++) {
                 int behind = replicas.follower();
                 replicas.stop(behind);
                 writeAndTrim(replicas, "round" + round + "-", 60);

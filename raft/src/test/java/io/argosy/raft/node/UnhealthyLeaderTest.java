@@ -39,10 +39,10 @@ class UnhealthyLeaderTest {
 
     private static final RaftConfig.ElectionTiming TIMING = RaftConfig.ElectionTiming.DEFAULT;
     private static final RaftConfig.StorageConfig STORAGE =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 40);
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1L << 40);
     private static final RaftConfig.ReplicationLimits LIMITS =
             new RaftConfig.ReplicationLimits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
-    private static final int QUOTA_BYTES = 24 << 20;
+    private static final int QUOTA_BYTES = 6 << 20;
     private static final ReplicaId FIRST = Replicas.id(1);
 
     private final MemoryNetwork network = new MemoryNetwork();

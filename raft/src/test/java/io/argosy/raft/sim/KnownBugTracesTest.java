@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftNode;
+import io.argosy.wire.testing.LongRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -116,7 +117,7 @@ class KnownBugTracesTest {
         long committed = simulation.checks().committedIndex();
         runUntil(simulation, "it follows and has everything", () -> stuck.appliedIndex() > committed + 50);
         long settled = simulation.anyLeader().orElseThrow().core().term();
-        simulation.runFor(20_000 * MILLI);
+        simulation.runFor((LongRun.ENABLED ? 20_000 : 5_000) * MILLI);
 
         assertThat(settled).isGreaterThanOrEqualTo(highest);
         assertThat(simulation.anyLeader().orElseThrow().core().term()).isEqualTo(settled);
@@ -130,7 +131,7 @@ class KnownBugTracesTest {
      */
     @Test
     void olderTermEntryOnAMajorityMayStillBeReplaced() {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= 20; seed += LongRun.ENABLED ? 1 : 3) {
             RaftSimulation simulation = RaftSimulation.withoutFaults(5, seed);
             simulation.runFor(500 * MILLI);
             SimulatedNode one = simulation.anyLeader().orElseThrow();

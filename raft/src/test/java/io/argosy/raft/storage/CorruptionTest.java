@@ -249,6 +249,9 @@ class CorruptionTest {
             Path file = DIRECTORY.resolve(name);
             int size = disk.content(file).length;
             for (int cut = 0; cut < size - 600; cut += 97) {
+                if (cut > 0 && !CaseSampler.includes(cut, 3)) {
+                    continue;
+                }
                 FaultyDisk corrupted = disk.copy();
                 corrupted.truncateFile(file, cut);
                 assertThat(openAndDetectCorruption(corrupted, name + " cut at " + cut))
@@ -271,6 +274,9 @@ class CorruptionTest {
         Path file = DIRECTORY.resolve(name);
         int size = disk.content(file).length;
         for (int cut = size; cut > size - 1536; cut--) {
+            if (!CaseSampler.includes(cut, 3)) {
+                continue;
+            }
             FaultyDisk corrupted = disk.copy();
             corrupted.truncateFile(file, cut);
             DiskReplicaStore cutStore = openStore(corrupted);

@@ -9,6 +9,7 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -388,9 +389,10 @@ class FaultTest {
     /** Found by simulation: recovery writes the end of the log again, and a torn write destroyed what was synced. */
     @Test
     void powerFailureWhileOpeningLosesNoEntries() throws IOException {
-        for (int failing = 1, seedsThatLostPower = 30; seedsThatLostPower > 0; failing++) {
+        int seeds = LongRun.ENABLED ? 30 : 10;
+        for (int failing = 1, seedsThatLostPower = seeds; seedsThatLostPower > 0; failing++) {
             seedsThatLostPower = 0;
-            for (int seed = 0; seed < 30; seed++) {
+            for (int seed = 0; seed < seeds; seed++) {
                 disk = new FaultyDisk(new java.util.SplittableRandom(seed));
                 DiskReplicaStore store = openAndJoin(64 << 10);
                 store.runMaintenance();
@@ -422,6 +424,9 @@ class FaultTest {
         int damaged = 0;
         for (int sectors : new int[] {1, -1, 3, 8, -8, 16}) {
             for (int n = 1; n < 70; n++) {
+                if (!CaseSampler.includes(n + sectors, 3)) {
+                    continue;
+                }
                 String where = "operation " + n + " by " + sectors + " sectors";
                 disk = new FaultyDisk(new java.util.SplittableRandom(n));
                 DiskReplicaStore store = openAndJoin(16 << 10);
@@ -457,7 +462,7 @@ class FaultTest {
                 reopened.close();
             }
         }
-        assertThat(damaged).isGreaterThan(100);
+        assertThat(damaged).isGreaterThan(LongRun.ENABLED ? 100 : 33);
     }
 
     /** A later record may end where the torn one began, and the old trailer would look like a lost truncation. */

@@ -165,6 +165,8 @@ class FileNameDigitMigrationTest {
         localizeFileNames(real, directory, PERSIAN_ZERO, ENTRIES / 2);
         ProcessBuilder builder = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
                         "-cp",
                         System.getProperty("java.class.path"),
                         FileNameDigitMigrationTest.class.getName(),
