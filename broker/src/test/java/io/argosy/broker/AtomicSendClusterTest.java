@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -10,6 +11,7 @@ import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +26,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Messages sent together, on a real group whose leader stops in the middle. */
+/** Messages sent together, on a real broker group. */
 final class AtomicSendClusterTest {
 
     private static final int ORDER_COUNT = 120;
@@ -32,11 +34,42 @@ final class AtomicSendClusterTest {
     private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     @TempDir
-    private static Path directory;
+    private Path directory;
 
     private final Set<String> processedOrders = ConcurrentHashMap.newKeySet();
 
     @Test
+    void outputsAreStoredOnlyWithTheFirstAcknowledgementOfTheirInput() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1);
+                ArgosyClient client = cluster.client();
+                Producer producer = client.producer().build();
+                PullConsumer reader = client.pullConsumer("reader").build()) {
+            producer.send(message("orders", "1"));
+            try (SimpleConsumer consumer =
+                    client.simpleConsumer("billing").subscribe("orders").build()) {
+                ReceivedMessage order = GoldenFeatures.receive(consumer, 1).get(0);
+                Runnable process = () -> producer.atomicSend()
+                        .acknowledge("billing", order)
+                        .add(message("bills", "1"))
+                        .add(message("parcels", "1"))
+                        .send();
+
+                process.run();
+
+                assertThatThrownBy(process::run).hasMessageContaining("no longer held by this consumer");
+            }
+            for (String topic : List.of("bills", "parcels")) {
+                assertThat(client.queues(topic).stream()
+                                .mapToLong(reader::endOffset)
+                                .sum())
+                        .as(topic)
+                        .isEqualTo(1);
+            }
+        }
+    }
+
+    @Test
+    @LongRun
     void eachOrderIsProcessedExactlyOnceAcrossALeaderStop() throws Exception {
         ExecutorService workers = Executors.newFixedThreadPool(WORKER_COUNT);
         try (LocalCluster cluster = LocalCluster.start(directory, 3);

@@ -5,6 +5,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static io.argosy.broker.ProductionClasses.CLASSES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 import io.argosy.broker.leader.LeaderWiring;
@@ -158,11 +160,9 @@ class BrokerArchitectureTest {
                 .orShould()
                 .callMethod(InstantSource.class, "system")
                 .orShould()
-                .dependOnClassesThat()
-                .areAssignableTo(Clock.class)
+                .dependOnClassesThat(areSubtypesOf(Clock.class))
                 .orShould()
-                .dependOnClassesThat()
-                .areAssignableTo(RandomGenerator.class)
+                .dependOnClassesThat(areSubtypesOf(RandomGenerator.class))
                 .orShould()
                 .callMethod(Math.class, "random")
                 .orShould()
@@ -179,11 +179,9 @@ class BrokerArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.argosy.proto..", "io.grpc..", "java.net..")
                 .orShould()
-                .dependOnClassesThat()
-                .areAssignableTo(Thread.class)
+                .dependOnClassesThat(areSubtypesOf(Thread.class))
                 .orShould()
-                .dependOnClassesThat()
-                .areAssignableTo(Executor.class)
+                .dependOnClassesThat(areSubtypesOf(Executor.class))
                 .check(CLASSES);
     }
 
@@ -201,6 +199,12 @@ class BrokerArchitectureTest {
                 .dependOnClassesThat()
                 .belongToAnyOf(File.class, FileInputStream.class, FileOutputStream.class, RandomAccessFile.class)
                 .check(CLASSES);
+    }
+
+    /** Uses reflection, because the supertypes of library classes are not imported (archunit.properties). */
+    private static DescribedPredicate<JavaClass> areSubtypesOf(Class<?> supertype) {
+        return DescribedPredicate.describe(
+                "are subtypes of " + supertype.getName(), type -> supertype.isAssignableFrom(type.reflect()));
     }
 
     private static String[] packages(String... names) {

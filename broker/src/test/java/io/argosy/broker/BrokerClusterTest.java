@@ -53,6 +53,7 @@ final class BrokerClusterTest {
     private static Path directory;
 
     private static LocalCluster cluster;
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final List<ManagedChannel> CHANNELS = new ArrayList<>();
 
     @BeforeAll
@@ -295,7 +296,6 @@ final class BrokerClusterTest {
 
     private static HttpResponse<String> get(HostPort address, String path) throws Exception {
         URI uri = URI.create("http://" + address + path);
-        return HttpClient.newHttpClient()
-                .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+        return HTTP.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
     }
 }

@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.stream.Collectors;
@@ -17,6 +18,7 @@ final class BrokerRestartTest {
     private Path directory;
 
     @Test
+    @LongRun
     void messagesSurviveTheStopOfTheLeaderAndOfTheWholeGroup() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
             RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());

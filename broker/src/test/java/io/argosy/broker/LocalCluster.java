@@ -44,7 +44,9 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -66,6 +68,8 @@ final class LocalCluster implements AutoCloseable {
     private final RaftConfig.StorageConfig storage;
     private final SortedMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
     private final SortedMap<Integer, Broker> brokers = new TreeMap<>();
+    private final Map<Integer, InstantSource> wallClocks = new TreeMap<>();
+    private final Map<Integer, AdminGrpc.AdminBlockingStub> admins = new ConcurrentHashMap<>();
     private final Namesrv namesrv;
     private final List<ManagedChannel> adminChannels = new ArrayList<>();
     private final List<Broker> otherGroupBrokers = new ArrayList<>();
@@ -76,7 +80,8 @@ final class LocalCluster implements AutoCloseable {
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30);
 
     private InstantSource clock = InstantSource.system();
-    private LongSupplier nanoClock = System::nanoTime;
+    private final AtomicLong skippedNanos = new AtomicLong();
+    private LongSupplier nanoClock = () -> System.nanoTime() + skippedNanos.get();
     private List<ClientProtocol.Factory> protocols = new ArrayList<>(BrokerListenerWiring.PROTOCOLS);
 
     private LocalCluster(
@@ -146,6 +151,7 @@ final class LocalCluster implements AutoCloseable {
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(CompletionException.class)
                     .until(() -> broker(1).node().bootstrap().join() != null);
+            skipToFirstElection();
             awaitApplied();
             return this;
         } catch (RuntimeException | AssertionError e) {
@@ -165,11 +171,31 @@ final class LocalCluster implements AutoCloseable {
         cluster.clock = InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), now));
         try {
             cluster.addresses.keySet().forEach(id -> cluster.startBroker(id, disk));
+            cluster.skipToFirstElection();
             cluster.awaitLeader();
             return cluster;
         } catch (Exception | AssertionError e) {
             cluster.close();
             throw e;
+        }
+    }
+
+    /**
+     * Advances the monotonic clock over most of the first election timeout. Each replica reads its clocks after every
+     * step, because a longer step would count as a pause of the process (R48) or as a jump of the wall clock.
+     */
+    private void skipToFirstElection() {
+        if (LongRun.PRODUCTION_HEARTBEATS || addresses.size() == 1) {
+            return;
+        }
+        for (int step = 0; step < 6; step++) {
+            skippedNanos.addAndGet(timing().electionMin().toNanos() / 7);
+            for (InstantSource wallClock : wallClocks.values()) {
+                var unused = wallClock.millis();
+            }
+            for (Broker broker : brokers.values()) {
+                broker.node().readIndex().exceptionally(notLeader -> 0L).join();
+            }
         }
     }
 
@@ -182,7 +208,10 @@ final class LocalCluster implements AutoCloseable {
     }
 
     void startBroker(int id, Disk disk) {
-        Broker broker = Broker.start(new BrokerContext(config(id), clock, nanoClock, protocols, FAIL_LOUDLY), disk);
+        BrokerContext context = new BrokerContext(config(id), clock, nanoClock, protocols, FAIL_LOUDLY);
+        Broker broker = Broker.start(context, disk);
+        wallClocks.put(id, context.clock);
+        admins.remove(id);
         brokers.put(id, broker);
         Long delaySeed = Long.getLong("argosy.delaySeed");
         if (delaySeed != null) {
@@ -281,9 +310,14 @@ final class LocalCluster implements AutoCloseable {
         return namesrv;
     }
 
-    /** Connects to a broker's admin port, and authenticates with the cluster secret. */
+    /** Returns a stub for a broker's admin port. Its shared connection is authenticated with the cluster secret. */
     AdminGrpc.AdminBlockingStub admin(int id) throws Exception {
-        return admin(config(id).listen().admin());
+        AdminGrpc.AdminBlockingStub admin = admins.get(id);
+        if (admin == null) {
+            admin = admin(config(id).listen().admin());
+            admins.put(id, admin);
+        }
+        return admin.withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     AdminGrpc.AdminBlockingStub admin(HostPort address) throws Exception {

@@ -42,7 +42,7 @@ final class QueueAssignmentClusterTest {
     /** Of a topic that appears with its first message. */
     private static final int QUEUES = 8;
 
-    private static final int MESSAGES_PER_SECOND = LongRun.ENABLED ? 200 : 32;
+    private static final int MESSAGES_PER_SECOND = 200;
 
     @TempDir
     private Path directory;
@@ -112,6 +112,27 @@ final class QueueAssignmentClusterTest {
     }
 
     @Test
+    void everyMessageIsConsumedWhileAMemberJoinsAndLeaves() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1);
+                ArgosyClient client = cluster.client();
+                BackgroundSender sending = new BackgroundSender(client)) {
+            await().until(() -> !sentMessages.isEmpty());
+            try (Member first = new Member(client, "first")) {
+                await().until(() -> first.assignedQueueCount() == QUEUES);
+                try (Member second = new Member(client, "second")) {
+                    awaitAssignedQueueCounts(first, 4, second, 4);
+                }
+                await().until(() -> first.assignedQueueCount() == QUEUES);
+                sending.stop();
+                await().until(() -> receivedMessages.containsAll(sentMessages));
+                assertThat(first.revokedCount).hasValue(4);
+            }
+        }
+        assertThat(problems).isEmpty();
+    }
+
+    @Test
+    @LongRun
     void everyMessageIsConsumedDespiteRebalancesAndLeaderFailures() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();

@@ -165,7 +165,7 @@ class QuotasTest {
         RocketMqGrpcOrders noisy = new RocketMqGrpcOrders(cluster.endpoints(), "noisy", SECRET);
         RocketMqGrpcOrders quiet = new RocketMqGrpcOrders(cluster.endpoints(), "quiet", SECRET);
         try (Producer few = quiet.producer();
-                Producer many = noisy.producer();
+                Producer many = noisy.producerWithoutRetries();
                 ArgosyClient batches = client("noisy")) {
             // Five messages use up the quota, the sixth exceeds it, and the seventh waits.
             noisy.send(many, 0, 7);
@@ -241,7 +241,7 @@ class QuotasTest {
         RocketMqGrpcOrders narrow = new RocketMqGrpcOrders(cluster.endpoints(), "narrow", SECRET);
         try (Producer first = narrow.producer()) {
             narrow.send(first, 0, 1);
-            try (Producer second = narrow.producer()) {
+            try (Producer second = narrow.producerWithoutRetries()) {
                 assertThatThrownBy(() -> narrow.send(second, 1, 2))
                         .hasStackTraceContaining("quota connections: 1 to each broker");
             }

@@ -19,6 +19,7 @@ import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.client.apis.producer.ProducerBuilder;
 
 /** The RocketMQ gRPC client with a topic of numbered messages. */
 public final class RocketMqGrpcOrders {
@@ -58,10 +59,18 @@ public final class RocketMqGrpcOrders {
     }
 
     Producer producer() throws ClientException {
+        return producerBuilder().build();
+    }
+
+    /** For sends that exceed a quota: the broker delays the rejection of each attempt by a second. */
+    Producer producerWithoutRetries() throws ClientException {
+        return producerBuilder().setMaxAttempts(1).build();
+    }
+
+    private ProducerBuilder producerBuilder() {
         return provider.newProducerBuilder()
                 .setClientConfiguration(configuration)
-                .setTopics(TOPIC)
-                .build();
+                .setTopics(TOPIC);
     }
 
     PushConsumer pushConsumer(String group) throws ClientException {

@@ -107,12 +107,17 @@ import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Calls every RPC on every port as each kind of user, with access control on. An RPC without a row fails the test. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RpcAuthorizationMatrixTest {
 
     static final String SECRET = "s3cret";
@@ -165,30 +170,36 @@ class RpcAuthorizationMatrixTest {
     record Row(Requirement requirement, MessageLite request) {}
 
     @TempDir
-    private Path dir;
+    private static Path dir;
 
     private final Map<HostPort, ManagedChannel> channels = new HashMap<>();
     private final Map<HostPort, ManagedChannel> wrongSecretChannels = new HashMap<>();
     private final List<ReplicaRestore> standbys = new ArrayList<>();
-    private LocalCluster cluster;
+    private static LocalCluster cluster;
+    private static ClusterSettingsFixture clusterSettings;
 
-    @BeforeEach
-    void start() throws Exception {
+    @BeforeAll
+    static void start() throws Exception {
         cluster = LocalCluster.start(dir, 3);
         var create = CreateTopicRequest.newBuilder().setName(TOPIC.getName());
         assertOk(cluster.admin(1).createTopic(create.build()).getStatus());
-        new ClusterSettingsFixture(cluster).replace(settings());
+        clusterSettings = new ClusterSettingsFixture(cluster);
+        clusterSettings.replace(settings());
     }
 
     @AfterEach
-    void stop() {
+    void closeChannelsAndStandbys() {
         channels.values().forEach(ManagedChannel::shutdownNow);
         wrongSecretChannels.values().forEach(ManagedChannel::shutdownNow);
         standbys.forEach(ReplicaRestore::close);
+    }
+
+    @AfterAll
+    static void stop() {
         cluster.close();
     }
 
-    private ClusterSettings settings() throws Exception {
+    private static ClusterSettings settings() throws Exception {
         List<User.Builder> users = Stream.of(TestUser.values())
                 .filter(TestUser::hasValidCredentials)
                 .map(caller -> User.newBuilder().setName(caller.name()).setSuperuser(caller == TestUser.SUPERUSER))
@@ -422,6 +433,7 @@ class RpcAuthorizationMatrixTest {
 
     /** Also of a replica that does not lead, and in every mode of access control. */
     @Test
+    @Order(2) // Other tests would add audit events.
     void adminCallsOnTheClientPortFollowUserPermissions() throws Exception {
         Map<String, Row> rows = adminRpcRows();
         int leader = cluster.awaitLeader();
@@ -487,13 +499,11 @@ class RpcAuthorizationMatrixTest {
     }
 
     @Test
+    @Order(1) // Connections of other tests would count too.
     void threeConnectionsOfRocketMqJavaClientsCountAsOne() throws Exception {
         ClusterSettings.Builder limited = settings().toBuilder();
         limited.getUsersBuilderList().forEach(user -> user.setConnections(1));
-        assertOk(cluster.admin(1)
-                .replaceSettings(AccessSettings.replaceRequest(limited.build(), 2))
-                .getStatus());
-        cluster.awaitApplied();
+        clusterSettings.replace(limited.build());
         List<ManagedChannel> connections = Stream.generate(() -> PeerEndpoints.channelBuilder(
                                 cluster.broker(1).clientAddress().resolve(), 1 << 20)
                         .build())
@@ -512,20 +522,27 @@ class RpcAuthorizationMatrixTest {
                     .containsExactly(Code.OK, Code.OK, Code.OK, Code.TOO_MANY_REQUESTS);
         } finally {
             connections.forEach(ManagedChannel::shutdownNow);
+            clusterSettings.replace(settings());
         }
     }
 
     /** Through the name server, over TLS, before and after the leader stops. */
     @Test
+    @Order(3) // The topic must still be empty.
     void unmodifiedRocketMqClientsAuthenticate() throws Exception {
         RocketMqGrpcOrders writer = new RocketMqGrpcOrders(cluster.endpoints(), TestUser.WRITER.name(), SECRET);
         RocketMqGrpcOrders reader = new RocketMqGrpcOrders(cluster.endpoints(), TestUser.READER.name(), SECRET);
         try (Producer producer = writer.producer()) {
             writer.send(producer, 0, 10);
-            cluster.stopBroker(cluster.awaitLeader());
-            // The producer still has the route of before. BrokerRestartTest sends without this wait.
-            cluster.awaitLeader();
-            writer.send(producer, 10, 20);
+            int stopped = cluster.awaitLeader();
+            cluster.stopBroker(stopped);
+            try {
+                // The producer still has the route of before. BrokerRestartTest sends without this wait.
+                cluster.awaitLeader();
+                writer.send(producer, 10, 20);
+            } finally {
+                cluster.startBroker(stopped);
+            }
         }
 
         assertThat(reader.receive(20)).hasSize(20).doesNotHaveDuplicates();

@@ -21,6 +21,7 @@ import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.wire.testing.LongRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ final class SavedMessagesClusterTest {
     private Path directory;
 
     @Test
+    @LongRun
     void lowTrafficTopicsAndDeadLettersSurviveLogTrimsAndASnapshot() throws Exception {
         RaftConfig.ReplicationLimits limits = RaftConfig.ReplicationLimits.DEFAULT;
         var smallCache = new RaftConfig.ReplicationLimits(

@@ -1,10 +1,14 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.AdminCalls.describeTopic;
+import static io.argosy.broker.TestProtos.assertOk;
+import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -45,6 +49,21 @@ final class StateCorruptionClusterTest {
 
     @Test
     @Tag("R56")
+    void replicaRebuildsCorruptStateFromItsLog() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 1)) {
+            assertOk(cluster.admin(1).createTopic(createTopicRequest("kept", 3)).getStatus());
+            cluster.stopBroker(1);
+            corrupt(stateFiles(1, "MANIFEST").get(0));
+
+            cluster.startBroker(1);
+
+            assertThat(describeTopic(cluster.admin(1), "kept").getQueuesCount()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    @Tag("R56")
+    @LongRun
     void replicasRebuildCorruptStateWithoutDataLoss() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
             RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());

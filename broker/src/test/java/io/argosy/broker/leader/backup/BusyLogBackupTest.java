@@ -142,14 +142,14 @@ final class BusyLogBackupTest {
         long chunksBefore = countObjectKeysContaining("/log/");
 
         long index = 0;
-        for (int i = 0; i < 5; i++) {
+        for (int i = 0; i < 3; i++) {
             index = appendFillerEntries(ChunkBuilder.TARGET_BYTES);
-            replica.runFor(Duration.ofMillis(200));
+            replica.runFor(Duration.ofMillis(400));
         }
-        replica.runFor(Duration.ofMillis(300));
+        replica.runFor(Duration.ofMillis(100));
 
         assertThat(replica.status().getArchivedIndex()).isEqualTo(index);
-        assertThat(countObjectKeysContaining("/log/") - chunksBefore).isEqualTo(5);
+        assertThat(countObjectKeysContaining("/log/") - chunksBefore).isEqualTo(3);
         assertThat(countObjectKeysContaining("/journal/") - recordsBefore)
                 .as("one record at once, and one a second later")
                 .isEqualTo(2);

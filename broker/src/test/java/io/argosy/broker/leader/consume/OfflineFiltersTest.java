@@ -23,6 +23,7 @@ import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -203,7 +204,10 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("b2", "b", "");
         for (int hours = 0; hours < 24; hours++) {
             receive("ca", "a");
-            advanceTime(3600);
+            // Running the periodic tasks of a whole day takes seconds.
+            int simulatedSeconds = LongRun.ENABLED ? 3600 : 300;
+            loop.setClockForward(Duration.ofSeconds(3600 - simulatedSeconds));
+            advanceTime(simulatedSeconds);
         }
         assertThat(lag()).isEqualTo(1);
 
