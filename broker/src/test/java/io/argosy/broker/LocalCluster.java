@@ -185,7 +185,7 @@ final class LocalCluster implements AutoCloseable {
      * step, because a longer step would count as a pause of the process (R48) or as a jump of the wall clock.
      */
     private void skipToFirstElection() {
-        if (LongRun.PRODUCTION_HEARTBEATS || addresses.size() == 1) {
+        if (LongRun.PRODUCTION_HEARTBEATS) {
             return;
         }
         for (int step = 0; step < 6; step++) {
