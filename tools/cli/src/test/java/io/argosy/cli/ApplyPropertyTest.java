@@ -19,13 +19,14 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Applies random files, each to the state that the earlier ones have left, and compares the results with
  * {@link ApplyModel}. Repeat a seed with {@code -Dargosy.firstSeed}.
  */
+@LongRun
 final class ApplyPropertyTest extends ApplyCluster {
 
-    private static final int FILES_PER_SEED = LongRun.ENABLED ? 20 : 4;
+    private static final int FILES_PER_SEED = 20;
 
     static LongStream seeds() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        return LongStream.range(first, first + (LongRun.ENABLED ? 5 : 1));
+        return LongStream.range(first, first + 5);
     }
 
     @ParameterizedTest

@@ -16,7 +16,7 @@ final class ChangingGroupsTest extends GrowingCluster {
     @Test
     @Order(1)
     void brokerGroupOutageGivesPartialResultsAndMissedSettingsSyncAfterRecovery() throws Exception {
-        runForJson("topic create kept --groups 2");
+        createTopic("kept --groups 2");
         runForJson("group create patient");
         runForJson("topic create of-g1 --broker-group g1");
         runOk("g1", "produce of-g1 -m x -k order-7");
@@ -75,15 +75,15 @@ final class ChangingGroupsTest extends GrowingCluster {
     @Order(2)
     void newBrokerGroupGetsConsumerGroupsAndAShareOfTopics() throws Exception {
         runForJson("group create early --attempts 5");
-        runForJson("topic create steps --type fifo --broker-group g1");
+        createTopic("steps --type fifo --broker-group g1");
         assertIrreversibleReplaceIsRejected();
         awaitFieldInBrokerGroup("g3", "group describe early", "attempts", "5");
 
-        runForJson("topic create three --queues 12 --groups 3");
+        createTopic("three --queues 12 --groups 3");
         assertThat(sumQueueField("three", "")).isEqualTo(Map.of("g1", 4L, "g2", 4L, "g3", 4L));
         // PlacementTest shows how even that is.
-        assertThat(runForJsonField("topic create payments", "brokerGroup")).isEqualTo("g3");
-        assertThat(runForJsonField("topic create t", "brokerGroup")).isEqualTo("g2");
+        assertThat(createTopic("payments").get("brokerGroup").asText()).isEqualTo("g3");
+        assertThat(createTopic("t").get("brokerGroup").asText()).isEqualTo("g2");
 
         assertFails(CliExitCodes.REJECTED, "topic spread steps", "is of type fifo");
         assertFails(

@@ -184,14 +184,14 @@ final class CliContractTest {
     void unreachableClusterExitsWithCodeThreeAndNamesTheAddress() throws IOException {
         String secret = "--secret-file=" + StandaloneNameServer.secretFile(directory);
         String address = UNUSED_ADDRESS + " --timeout 500ms";
-        for (Run run : List.of(
-                Run.of("produce t -m a -e " + address),
-                Run.of("produce t --count 3 -e " + address),
-                Run.of("consume t -e " + address),
-                Run.of("consume t -g g -e " + address),
-                Run.of("cluster status -e " + address),
-                Run.of("topic list -e " + address, secret),
-                Run.of("raft bootstrap --admin " + address, secret))) {
+        for (Run run : Run.runInParallel(List.of(
+                () -> Run.of("produce t -m a -e " + address),
+                () -> Run.of("produce t --count 3 -e " + address),
+                () -> Run.of("consume t -e " + address),
+                () -> Run.of("consume t -g g -e " + address),
+                () -> Run.of("cluster status -e " + address),
+                () -> Run.of("topic list -e " + address, secret),
+                () -> Run.of("raft bootstrap --admin " + address, secret)))) {
 
             run.assertFailed(CliExitCodes.NOT_REACHABLE, UNUSED_ADDRESS);
             assertThat(run.out()).doesNotContain("Exception");

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,8 @@ import picocli.CommandLine;
 final class GoldenNamesTest {
 
     private static final Path GOLDEN_DIRECTORY = Path.of("src/test/resources/golden");
+    private static final boolean WRITES =
+            System.getProperty("argosy.golden", "").equals("write");
     private static final ObjectReader JSON = new ObjectMapper().readerFor(JsonNode.class);
 
     @TempDir
@@ -53,17 +56,17 @@ final class GoldenNamesTest {
     @Test
     void noOutputFieldIsRemoved() throws IOException {
         SortedSet<String> fields = new TreeSet<>();
-        runAdminCommands(fields);
         changeUsers(fields);
         sendAndReceive(fields);
         runFileCommands(fields);
+        runAdminCommands(fields);
 
         assertNoNameIsRemoved("fields.txt", fields);
     }
 
     private static void assertNoNameIsRemoved(String file, SortedSet<String> names) throws IOException {
         Path golden = GOLDEN_DIRECTORY.resolve(file);
-        if (System.getProperty("argosy.golden", "").equals("write")) {
+        if (WRITES) {
             names.addAll(Files.readAllLines(golden));
             Files.write(golden, names);
         }
@@ -73,7 +76,9 @@ final class GoldenNamesTest {
                 .isEmpty();
     }
 
+    /** Repeats a command with the next variant of the responses while its kind of output lacks a recorded field. */
     private void runAdminCommands(SortedSet<String> fields) throws IOException {
+        List<String> recorded = Files.readAllLines(GOLDEN_DIRECTORY.resolve("fields.txt"));
         try (CannedResponseCluster cluster = new CannedResponseCluster(directory)) {
             for (String line : List.of(
                     "topic create t",
@@ -131,7 +136,15 @@ final class GoldenNamesTest {
                     "audit list",
                     "user whoami")) {
                 for (int form = 0; form < CannedResponseCluster.RESPONSE_VARIANTS; form++) {
-                    addOutputFields(cluster.run(form, line + " -o jsonl"), fields);
+                    Set<String> kinds = addOutputFields(cluster.run(form, line + " -o jsonl"), fields);
+                    boolean complete = !kinds.isEmpty()
+                            && !kinds.contains("Error")
+                            && recorded.stream()
+                                    .filter(field -> kinds.contains(field.split(" ", 2)[0]))
+                                    .allMatch(fields::contains);
+                    if (complete && !WRITES) {
+                        break;
+                    }
                 }
             }
         }
@@ -198,15 +211,20 @@ final class GoldenNamesTest {
         addOutputFields(Run.of("nonsense -o jsonl"), fields);
     }
 
-    private static void addOutputFields(Run run, SortedSet<String> fields) throws IOException {
+    /** Returns the kinds of the printed documents. */
+    private static Set<String> addOutputFields(Run run, SortedSet<String> fields) throws IOException {
+        Set<String> kinds = new TreeSet<>();
         String printed = run.out()
                 + run.err().lines().filter(line -> line.startsWith("{")).reduce("", String::concat);
         try (MappingIterator<JsonNode> documents = JSON.readValues(printed.getBytes(UTF_8))) {
             while (documents.hasNext()) {
                 JsonNode document = documents.next();
-                addFields(document.get("kind").asText(), "", document, fields);
+                String kind = document.get("kind").asText();
+                kinds.add(kind);
+                addFields(kind, "", document, fields);
             }
         }
+        return kinds;
     }
 
     private static void addFields(String kind, String above, JsonNode node, SortedSet<String> fields) {

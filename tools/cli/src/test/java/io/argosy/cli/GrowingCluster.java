@@ -134,6 +134,15 @@ abstract class GrowingCluster {
         return runOk("g1", line + " -o json").json();
     }
 
+    /** Uses the name server as the endpoint, because the command waits for the route, which brokers learn later. */
+    final JsonNode createTopic(String arguments) throws IOException {
+        return Run.of(
+                        "topic create " + arguments + " -o json -e " + namesrv.clientAddress(),
+                        "--secret-file=" + secretFile)
+                .assertSucceeded()
+                .json();
+    }
+
     final String runForJsonField(String line, String field) throws IOException {
         return runForJson(line).get(field).asText();
     }

@@ -14,9 +14,9 @@ final class OperatorWarningsTest extends GrowingCluster {
     void secondUndeleteDoesNotReplaceTheAlreadyRestoredTopicOrGroup() throws IOException {
         for (String replacedIn : List.of("g1", "g2")) {
             String name = "sales-" + replacedIn;
-            runForJson("topic create " + name + " --broker-group g1");
+            createTopic(name + " --broker-group g1");
             runForJson("topic delete " + name + " --yes");
-            runForJson("topic create " + name + " --broker-group " + replacedIn);
+            createTopic(name + " --broker-group " + replacedIn);
             runForJson("topic undelete " + name + " --replace");
 
             assertFails(CliExitCodes.REJECTED, "topic undelete " + name + " --replace", "has already been restored");
@@ -46,7 +46,7 @@ final class OperatorWarningsTest extends GrowingCluster {
 
     @Test
     void seekAndStartPositionWarnThatBroadcastConsumersIgnoreThem() throws IOException {
-        runForJson("topic create prices --broker-group g1");
+        createTopic("prices --broker-group g1");
 
         assertFails(CliExitCodes.OK, "group create caches --from latest", "setConsumeFromWhere");
         assertFails(CliExitCodes.OK, "group seek caches prices --to-earliest", "offsets.json");

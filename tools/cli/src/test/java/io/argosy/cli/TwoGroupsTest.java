@@ -134,7 +134,7 @@ final class TwoGroupsTest extends GrowingCluster {
         runForJson("timer recall "
                 + runForJson("timer list").at("/items/0/recallHandle").asText());
 
-        runForJson("topic create short-lived --groups 2");
+        createTopic("short-lived --groups 2");
         runForJson("group create short-lived --attempts 3");
         assertThat(runForJsonField("topic delete short-lived --yes", "brokerGroup"))
                 .isEqualTo("g1,g2");
@@ -237,7 +237,7 @@ final class TwoGroupsTest extends GrowingCluster {
                     "topic undelete stock --broker-group g2 --id " + oldId,
                     " of consumer group counters");
             // A topic of another name is rejected, although it was deleted later.
-            runForJson("topic create spare --broker-group g2");
+            createTopic("spare --broker-group g2");
             runForJson("topic delete spare --yes");
             assertFails(
                     CliExitCodes.REJECTED,

@@ -11,6 +11,7 @@ import io.argosy.admin.health.HealthIssue;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.ClusterChangeRunner.ChangeOutput;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** The snapshots and rates that the console derives from successive polls. */
 class ClusterPollerTest {
 
-    private static final int RESOURCE_COUNT = 10_000;
+    private static final int RESOURCE_COUNT = LongRun.ENABLED ? 10_000 : 2_000;
 
     private final ArrayNode topics = JsonDocuments.MAPPER.createArrayNode();
     private final ArrayNode groups = JsonDocuments.MAPPER.createArrayNode();
@@ -328,7 +329,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void tenThousandTopicsAndGroupsArePaginated() {
+    void thousandsOfTopicsAndGroupsArePaginated() {
         for (int i = 0; i < RESOURCE_COUNT; i++) {
             addRow(topics, "topic-" + i, "g1").put("messages", i).put("written", i);
             addRow(groups, "group-" + i, "g1")
@@ -342,7 +343,7 @@ class ClusterPollerTest {
         poller.poll();
 
         for (String page : List.of("topics", "groups")) {
-            JsonNode last = api().handleRead(page, Map.of("from", "9990", "sort", "name"))
+            JsonNode last = api().handleRead(page, Map.of("from", String.valueOf(RESOURCE_COUNT - 10), "sort", "name"))
                     .body();
             assertThat(last.path("all").asInt()).isEqualTo(RESOURCE_COUNT);
             assertThat(last.path("items")).hasSize(10);

@@ -55,7 +55,7 @@ class RestoreTest {
 
     @Test
     void pointInTimeRestoreRejectsStaleHandlesOfRunningClients() throws Exception {
-        try (Site site = new Site(root, "site", 1)) {
+        try (Site site = LongRun.ENABLED ? new Site(root, "site", 1) : Site.withOneReplica(root, "site")) {
             restoreWhileClientsKeepRunning(site);
         }
     }

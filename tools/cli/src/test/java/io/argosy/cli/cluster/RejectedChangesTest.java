@@ -191,7 +191,7 @@ final class RejectedChangesTest {
                 "add --replica 4 --peer " + peerAddress(4));
 
         // The wrong secret, and no name server.
-        Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
+        Path wrong = wrongSecretFile();
         Run run = Run.of("raft status -e", endpoints(), "--secret-file", wrong.toString());
         run.assertExitCode(CliExitCodes.REJECTED);
         assertThat(run.err())
@@ -206,6 +206,14 @@ final class RejectedChangesTest {
                             "argosy: cannot connect to " + nowhere
                                     + " (connection refused); check --endpoints, and check that the server is running");
         });
+    }
+
+    @Test
+    @LongRun
+    void changesAndStatusNameTheStoppedVoters() throws IOException {
+        int leader = awaitLeader();
+        int second = leader % 3 + 1;
+        int third = second % 3 + 1;
 
         // With too few voters left, no replica can lead.
         broker(third).close();
@@ -267,7 +275,7 @@ final class RejectedChangesTest {
         });
 
         // A replica with a wrong secret is reported with that cause, and does not hide the other replicas.
-        start(second, ports.addresses(), wrong);
+        start(second, ports.addresses(), wrongSecretFile());
         await().untilAsserted(() -> {
             Run mixed = clusterStatus();
             mixed.assertExitCode(CliExitCodes.PARTIAL);
@@ -315,6 +323,10 @@ final class RejectedChangesTest {
 
     private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas, Path secret) {
         brokers.put(id, TestClusters.startReplica(id, replicas, directory, secret, nameServers));
+    }
+
+    private Path wrongSecretFile() throws IOException {
+        return Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
     }
 
     private Broker broker(int id) {

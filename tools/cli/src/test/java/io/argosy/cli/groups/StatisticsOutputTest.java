@@ -157,14 +157,16 @@ final class StatisticsOutputTest extends ClusterPerClass {
 
         @Override
         public void write(char[] text, int from, int count) throws IOException {
-            if (receivedText.toString().lines().filter("}"::equals).count() == jsonDocumentsBeforeClose) {
-                throw new IOException("Broken pipe");
-            }
+            flush();
             receivedText.append(text, from, count);
         }
 
         @Override
-        public void flush() {}
+        public void flush() throws IOException {
+            if (receivedText.toString().lines().filter("}"::equals).count() == jsonDocumentsBeforeClose) {
+                throw new IOException("Broken pipe");
+            }
+        }
 
         @Override
         public void close() {}

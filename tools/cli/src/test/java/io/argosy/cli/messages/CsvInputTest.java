@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.admin.CommandFailure;
 import io.argosy.cli.messages.InputLineReader.Line;
 import io.argosy.client.Message;
+import io.argosy.wire.testing.LongRun;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class CsvInputTest {
     @ValueSource(strings = {",", ";", "\t"})
     void randomCellsSurviveACsvRoundTrip(String separator) throws IOException {
         Random random = new Random(1);
-        for (int i = 0; i < 500; i++) {
+        for (int i = 0; i < (LongRun.ENABLED ? 500 : 100); i++) {
             boolean quotesAll = random.nextBoolean();
             String end = List.of("\n", "\r\n", "\r").get(random.nextInt(3));
             StringBuilder file = new StringBuilder(random.nextBoolean() ? "\uFEFF" : "");

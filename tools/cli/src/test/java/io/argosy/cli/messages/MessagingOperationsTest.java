@@ -98,6 +98,8 @@ final class MessagingOperationsTest extends ClusterPerClass {
                 producer.sendInTransaction(message("refunds", "by one that died"));
             }
 
+            // Skips most of the time until the first check.
+            cluster.replicas().advanceTime(Duration.ofSeconds(5));
             await().atMost(TIMEOUT).untilTrue(checked);
             await().atMost(TIMEOUT).until(() -> consumeAll("refunds").contains("by one that died"));
             assertThat(openTransactions("refunds")).isEmpty();
