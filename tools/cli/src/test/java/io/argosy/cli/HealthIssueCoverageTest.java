@@ -397,6 +397,22 @@ final class HealthIssueCoverageTest {
     }
 
     @Test
+    void consoleHeadlineSaysThatTheLagOfMessagesWithoutACommittedOffsetIsUnknown(@TempDir Path scripts)
+            throws Exception {
+        var unread = new ObjectMapper()
+                .createObjectNode()
+                .put("noCommittedOffset", true)
+                .put("minOffset", 2)
+                .put("maxOffset", 3);
+        List<JsonNode> queues = List.of(
+                unread, unread.deepCopy().put("minOffset", 3), unread.deepCopy().put("noCommittedOffset", false));
+
+        assertThat(HealthIssueTexts.renderInChinese("q => noLagHeadline([], [q])", queues, scripts))
+                .extracting(headline -> headline.asText().contains("堆积未知"))
+                .containsExactly(true, false, false);
+    }
+
+    @Test
     void alertThresholdsMatchHealthCheckThresholds() throws IOException {
         String file = Files.readString(ALERTS_FILE);
 

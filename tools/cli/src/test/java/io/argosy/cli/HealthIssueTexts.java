@@ -23,8 +23,8 @@ final class HealthIssueTexts {
     private static final String SCRIPT = """
             import fs from 'node:fs';
             Object.defineProperty(globalThis, 'navigator', { value: { language: 'zh-CN' } });
-            const { issueTexts, issueTitle } = await import('./troubles.js');
-            console.log(JSON.stringify(JSON.parse(fs.readFileSync('troubles.json')).map(t => [issueTitle(t).join(''), ...issueTexts(t)])));
+            const { issueTexts, issueTitle, noLagHeadline } = await import('./troubles.js');
+            console.log(JSON.stringify(JSON.parse(fs.readFileSync('troubles.json')).map(FUNCTION)));
             """;
 
     /** Matches a command with its arguments, up to where the sentence continues. */
@@ -36,7 +36,7 @@ final class HealthIssueTexts {
     /** Returns the texts that are untranslated, lack a value, or lack a command of the English text. */
     static List<String> translationErrors(List<JsonNode> issues, Path directory)
             throws IOException, InterruptedException {
-        JsonNode shown = renderInChinese(issues, directory);
+        JsonNode shown = renderInChinese("t => [issueTitle(t).join(''), ...issueTexts(t)]", issues, directory);
         List<String> faults = new ArrayList<>();
         for (int i = 0; i < issues.size(); i++) {
             JsonNode issue = issues.get(i);
@@ -56,7 +56,8 @@ final class HealthIssueTexts {
         return faults;
     }
 
-    private static JsonNode renderInChinese(List<JsonNode> issues, Path directory)
+    /** Returns the results of a JavaScript function for each input. */
+    static JsonNode renderInChinese(String function, List<JsonNode> inputs, Path directory)
             throws IOException, InterruptedException {
         assumeTrue(
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
@@ -66,8 +67,8 @@ final class HealthIssueTexts {
             Files.copy(PAGES_DIRECTORY.resolve(script), directory.resolve(script));
         }
         Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
-        Files.writeString(directory.resolve("show.js"), SCRIPT);
-        new ObjectMapper().writeValue(directory.resolve("troubles.json").toFile(), issues);
+        Files.writeString(directory.resolve("show.js"), SCRIPT.replace("FUNCTION", function));
+        new ObjectMapper().writeValue(directory.resolve("troubles.json").toFile(), inputs);
         Process node = new ProcessBuilder("node", "--no-warnings", "show.js")
                 .directory(directory.toFile())
                 .redirectErrorStream(true)

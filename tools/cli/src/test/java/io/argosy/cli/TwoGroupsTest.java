@@ -165,7 +165,7 @@ final class TwoGroupsTest extends GrowingCluster {
                 CompletableFuture.runAsync(() -> sendUntil(stop, acknowledged), Background.THREADS);
         try {
             awaitMoreAcks(acknowledged);
-            run("topic delete sales --yes").assertOutContains("'argosy topic undelete sales' restores it");
+            run("topic delete sales --yes").assertOutContains("with: argosy topic undelete sales");
             await().until(() -> run("topic describe sales").exitCode() == 0 && messageCount("sales") > 0);
 
             assertFails(CliExitCodes.REJECTED, "topic undelete sales", "the name is taken");

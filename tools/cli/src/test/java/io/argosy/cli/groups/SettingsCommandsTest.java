@@ -171,6 +171,18 @@ final class SettingsCommandsTest extends ClusterPerClass {
     }
 
     @Test
+    void groupNameThatOnlyKafkaAcceptsGetsUsableAdvice() {
+        runOk("group create Shop$Orders");
+
+        for (String command : List.of("dlq reasons", "dlq show")) {
+            run(command, "Shop$Orders")
+                    .assertFailed(CliExitCodes.REJECTED, "has no dead-letter queue, because only Kafka", "is '$'");
+        }
+        assertThat(runOk("group delete Shop$Orders --yes").out().strip())
+                .endsWith(" with: argosy group undelete 'Shop$Orders'");
+    }
+
+    @Test
     void controlCharactersAreEscapedInDescriptionsAndErrors() {
         runOk("group create escaped");
         Run paused = run("group pause escaped --for 10m --reason", "a\033[2J\nb");

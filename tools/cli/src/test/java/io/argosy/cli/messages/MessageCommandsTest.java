@@ -93,7 +93,7 @@ final class MessageCommandsTest extends ClusterPerClass {
         runOk("topic create ranked --type priority --queues 3");
         runOk("topic create ranked-copy --type priority --queues 3");
         runOk("produce ranked -m a --priority 2 --ttl 1h -k k --producer-name p --id 1")
-                .assertOutContains("stored 1 in priority level 2");
+                .assertOutContains("stored 1 in priority level 2", "(1 is the message ID)");
         runOk("produce ranked -m a --priority 0 --producer-name p --id 1")
                 .assertOutContains("duplicate: nothing was stored", "queue 2 at offset 0");
         run("produce ranked --format json -f", writeFile("{\"body\":\"a\",\"priority\":2}"))

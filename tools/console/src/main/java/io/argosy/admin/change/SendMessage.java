@@ -62,8 +62,12 @@ public record SendMessage(Message message, UnaryOperator<Producer.Builder> produ
                     .put("queueOffset", receipt.queueOffset())
                     .put("duplicate", receipt.isDuplicate());
             receipt.recallHandle().ifPresent(handle -> body.put("recallHandle", handle));
+            // A chosen ID such as 1 looks like a count, but scripts expect the ID directly after "stored".
+            String idNote = message.id().isPresent() ? " (" + receipt.messageId() + " is the message ID)" : "";
             return new ChangeResult(
-                    "SendReceipt", body, describe(receipt, level, TopicBrowser.brokerGroupCount(client, topic) > 1));
+                    "SendReceipt",
+                    body,
+                    describe(receipt, level, TopicBrowser.brokerGroupCount(client, topic) > 1) + idNote);
         }
     }
 

@@ -295,8 +295,8 @@ public record UndoDeletion(
      */
     private void reportRemainingSteps(BrokerGroupFanOut fanOut, String left) {
         String options = "--replace --broker-group " + left + newNameOption();
-        fanOut.printNote("note: the restore did not complete in " + left + "; run '"
-                + kind.undeleteCommand(options, originalName) + "' to finish");
+        fanOut.printNote("note: the restore did not complete in " + left + "; to finish, run: "
+                + kind.undeleteCommand(options, originalName));
     }
 
     private ChangeResult buildResult(

@@ -7,6 +7,7 @@ import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.TopicBrowser;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v2.Code;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.List;
@@ -47,6 +48,13 @@ public final class DeadLetterQueueReader {
                 }
             }
         } catch (ArgosyException.Refused e) {
+            if (e.code() == Code.ILLEGAL_TOPIC_VALUE) {
+                CommandFailure.rejectIfPresent(ResourceNames.kafkaGroupNameError(group));
+                CommandFailure.rejectIfPresent(ResourceNames.groupNameError(group)
+                        .map(rule -> "consumer group " + group
+                                + " has no dead-letter queue, because only Kafka consumers can use its name. For other consumers, the name is invalid: "
+                                + rule));
+            }
             if (e.code() != MissingTopicErrors.TOPIC_NOT_FOUND) {
                 throw e;
             }

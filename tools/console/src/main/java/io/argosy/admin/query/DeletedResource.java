@@ -45,6 +45,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
             this.jsonName = jsonName;
         }
 
+        /** The command can contain quotes, so print it unquoted at the end of a line. */
         public String undeleteCommand(String options, String name) {
             return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ")
                     + ShellQuoting.quoteLastArgument(name);
@@ -58,7 +59,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
         public String restoreHint(String name, long untilMillis) {
             return untilMillis == 0
                     ? ", permanently"
-                    : "; '" + undeleteCommand("", name) + "' restores it until " + toInstant(untilMillis);
+                    : "; it can be restored until " + toInstant(untilMillis) + " with: " + undeleteCommand("", name);
         }
 
         /** Returns the warning for a new resource whose name a restorable one has. */
@@ -66,7 +67,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
             return "warning: a deleted " + label + " " + name + " can be restored until " + toInstant(untilMillis)
                     + ". A new " + label + " with that name does not have its "
                     + (this == TOPIC ? "messages" : "offsets")
-                    + ". To get them back, run '" + undeleteCommand("--replace", name) + "'";
+                    + ". To get them back, run: " + undeleteCommand("--replace", name);
         }
 
         /**

@@ -11,6 +11,7 @@ import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.WhenFull;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.SettingDefaults;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,6 +63,11 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                 case TOPIC_TYPE_FIFO -> "fifo";
                 case TOPIC_TYPE_PRIORITY -> "priority";
             };
+        }
+
+        /** Returns whether this is the dead-letter or retry topic of a consumer group. */
+        boolean isInternal() {
+            return ResourceNames.isDlqTopic(topic.name()) || ResourceNames.isRetryTopic(topic.name());
         }
 
         String permission() {
@@ -158,7 +164,9 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             .column(
                     "TOTAL UNREAD",
                     row -> row.totalUsage.map(TopicUsage::formatUnreadBytes),
-                    ColumnLayout.SPARSE.withHideOrder(1));
+                    ColumnLayout.SPARSE.withHideOrder(1))
+            .json("internal", Row::isInternal)
+            .column("INTERNAL", row -> row.isInternal() ? "yes" : "", ColumnLayout.SPARSE.withHideOrder(6));
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {

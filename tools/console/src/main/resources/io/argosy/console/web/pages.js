@@ -7,7 +7,7 @@ import { actionButton } from './dialog.js';
 import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link, messageLink, originQuery } from './navigation.js';
 import { logSection, spaceCells, spaceColumns, spaceFigures } from './space.js';
-import { issueLink, issueShape, issueTexts, issueTitle } from './troubles.js';
+import { issueLink, issueShape, issueTexts, issueTitle, noLagHeadline } from './troubles.js';
 
 // ---------------------------------------------------------------- consumer group states
 
@@ -260,7 +260,7 @@ const groupPage = (resource, query) => page('groups/' + encodeURIComponent(resou
     SHRINKS: () => say('The lag is {lag} and shrinking. Estimated catch-up time: {at}.', '堆积 {lag} 条。按目前速度，{at} 追平。', { lag: b(big(f.lag)), at: b(catchUpTime(f)) }),
     PAUSED: () => say('The consumer group is paused. The lag is {lag}.', '已暂停，堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     NO_CONSUMER: () => say('No consumers are connected. The lag is {lag}.', '没有消费者，堆积 {lag} 条。', { lag: b(big(f.lag)) }),
-    KEEPS: () => (a.reasons.some(r => r.code !== 'KEEPS') ? L('The consumer group is keeping up, but has the issues below.', '没有落后，但请看下面的问题。') : L('The consumer group is keeping up.', '消费正常。')),
+    KEEPS: () => noLagHeadline(a.reasons, d.queues || []),
     ALL_FAIL: () => say('All messages are failing, so delivery is backing off. The lag is {lag}.', '消息全部处理失败，消费组在等待。堆积 {lag} 条。', { lag: b(big(f.lag)) }),
     FAILING: () => L('Some messages have failed and are being retried.', '有消息处理失败，正在重试。'),
     ABSENT_FILTER: () => L('One filter of this consumer group has no connected consumer.', '有过滤条件目前没有消费者使用。'),

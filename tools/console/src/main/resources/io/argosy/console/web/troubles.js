@@ -97,6 +97,12 @@ export function issueTexts(t) {
   return lang === 'zh' ? words[t.code][2](t) : [localizeTimes(t.what, t.at, t.until).replace(/^[a-z]/, first => first.toUpperCase()), t.next];
 }
 
+/** Returns the headline of a consumer group that has no known lag, given its issues and its queues. */
+export function noLagHeadline(issues, queues) {
+  if (queues.some(q => q.noCommittedOffset && q.maxOffset > q.minOffset)) return L('The lag is unknown in partitions that have messages but no committed offset.', '有的分区有消息但没有已提交位点，其堆积未知。');
+  return issues.some(r => r.code !== 'KEEPS') ? L('The consumer group is keeping up, but has the issues below.', '没有落后，但请看下面的问题。') : L('The consumer group is keeping up.', '消费正常。');
+}
+
 /** Returns the status shape for the issue's severity. */
 export const issueShape = t => (t.kind === 'note' ? 'none' : t.kind);
 

@@ -61,6 +61,16 @@ class ListTopicsTest {
     }
 
     @Test
+    void deadLetterAndRetryTopicsAreMarkedAsInternal() {
+        for (String name : List.of("%DLQ%billing", "%RETRY%billing")) {
+            Row row = new Row(TopicInfo.newBuilder().setName(name).build(), "g1");
+            assertThat(renderTable(List.of(row))).containsPattern("INTERNAL\\R" + name + " .* yes");
+            assertThat(ListTopics.FIELDS.json(row).get("internal").asBoolean()).isTrue();
+        }
+        assertThat(renderTable(List.of(rowOfOlderBroker()))).doesNotContain("INTERNAL");
+    }
+
+    @Test
     void sumWithAnUnknownPartIsALowerBound() {
         TopicUsage total = ListTopics.withTotalUsage(List.of(row("g1", 1024, 100, true), rowOfOlderBroker()))
                 .get(1)
