@@ -5,10 +5,11 @@ import static io.argosy.chaos.helm.Manifests.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.cli.ArgosyMain;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -24,6 +25,10 @@ final class ChartRenderingIT {
 
     private Path directory;
     private Helm helm;
+
+    @AutoClose
+    private ConfigCheckProcess configChecker;
+
     private Manifests defaultManifests;
     private Manifests manifestsWithAllOptions;
 
@@ -31,6 +36,7 @@ final class ChartRenderingIT {
     void render(@TempDir Path temporary) throws Exception {
         directory = temporary;
         helm = new Helm(directory);
+        configChecker = new ConfigCheckProcess();
         defaultManifests = helm.render("");
         manifestsWithAllOptions = helm.render(Files.readString(ALL_OPTIONS_FILE));
     }
@@ -77,7 +83,8 @@ final class ChartRenderingIT {
     void serversAcceptTheirRenderedConfigurations() throws Exception {
         createSecret();
         Path tls = directory.resolve("tls");
-        runCli(Map.of(), "tls", "init", "--hosts", "mq", "--out", tls.toString());
+        String[] init = {"tls", "init", "--hosts", "mq", "--out", tls.toString()};
+        assertThat(ArgosyMain.commandLineFor(init).execute(init)).isZero();
         Files.move(tls.resolve("server-mq.pem"), tls.resolve("tls.crt"));
         Files.move(tls.resolve("server-mq.key"), tls.resolve("tls.key"));
 
@@ -334,19 +341,6 @@ final class ChartRenderingIT {
     private String runConfigCheck(Manifests manifests, String statefulSet, String server) throws Exception {
         String config = manifests.configFile(statefulSet).replaceAll("/(etc|var/lib)/argosy", directory.toString());
         Path file = Files.writeString(directory.resolve("config.yaml"), config);
-        Map<String, String> environment = Map.of(
-                "ARGOSY_SELF",
-                statefulSet + "-0",
-                // With a hosts file, the JVM sends no DNS queries for the names of the Services.
-                "ARGOSY_JAVA_OPTS",
-                "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djdk.net.hosts.file=/dev/null");
-        return runCli(environment, server, "--config", file.toString(), "--check");
-    }
-
-    private static String runCli(Map<String, String> environment, String... arguments) throws Exception {
-        ProcessBuilder builder = new ProcessBuilder(
-                Programs.concat(List.of(Programs.HOME.resolve("scripts/argosy").toString()), arguments));
-        builder.environment().putAll(environment);
-        return Programs.run(builder, "").assertSucceeded();
+        return configChecker.check(server, statefulSet + "-0", file);
     }
 }
