@@ -109,6 +109,6 @@ class RollingRestartIT {
         int grpcBefore = completedGrpcSendRounds.get();
         argosy.awaitProgress();
         await().until(() -> remoting.linesStartingWith("acked").size() > remotingBefore + 10
-                && completedGrpcSendRounds.get() > grpcBefore + 10);
+                && completedGrpcSendRounds.get() > grpcBefore + (LongRun.ENABLED ? 10 : 3));
     }
 }

@@ -98,7 +98,11 @@ class UpgradeIT {
 
         void awaitProgress() {
             int until = sentBodies.size() + (LongRun.ENABLED ? 30 : 4);
-            await().until(() -> sentBodies.size() >= until || !failures.isEmpty());
+            await().until(() -> {
+                // Ends the pause between two sends.
+                LockSupport.unpark(thread);
+                return sentBodies.size() >= until || !failures.isEmpty();
+            });
             assertThat(failures).isEmpty();
         }
 
