@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
+import org.apache.rocketmq.client.ClientConfig;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.MessageSelector;
@@ -80,15 +81,28 @@ public final class ClassicProgram {
         System.out.flush();
     }
 
-    private RPCHook hook() {
-        String key = System.getProperty("accessKey");
-        return key == null ? null : new AclClientRPCHook(new SessionCredentials(key, System.getProperty("secretKey")));
+    /** Returns the system property {@code GROUP.NAME}, or else {@code NAME}, so that different clients can share a process. */
+    private static String setting(String group, String name, String defaultValue) {
+        return System.getProperty(group + '.' + name, System.getProperty(name, defaultValue));
+    }
+
+    private static RPCHook hook(String group) {
+        String key = setting(group, "accessKey", null);
+        return key == null ? null : new AclClientRPCHook(new SessionCredentials(key, setting(group, "secretKey", null)));
+    }
+
+    private void configure(ClientConfig client, String group) {
+        client.setNamesrvAddr(setting(group, "servers", servers));
+        client.setUseTLS(Boolean.parseBoolean(setting(group, "tls", "false")));
+        client.setInstanceName(System.nanoTime() + "");
+        client.setPollNameServerInterval(POLL_MILLIS);
+        client.setMqClientApiTimeout(TIMEOUT_MILLIS);
     }
 
     private synchronized DefaultMQProducer producer(String group) throws Exception {
         DefaultMQProducer producer = producers.get(group);
         if (producer == null) {
-            producer = new DefaultMQProducer(group, hook());
+            producer = new DefaultMQProducer(group, hook(group));
             start(producer);
             producers.put(group, producer);
         }
@@ -96,12 +110,8 @@ public final class ClassicProgram {
     }
 
     private void start(DefaultMQProducer producer) throws Exception {
-        producer.setNamesrvAddr(servers);
-        producer.setPollNameServerInterval(POLL_MILLIS);
+        configure(producer, producer.getProducerGroup());
         producer.setSendMsgTimeout(TIMEOUT_MILLIS);
-        producer.setMqClientApiTimeout(TIMEOUT_MILLIS);
-        producer.setUseTLS(Boolean.getBoolean("tls"));
-        producer.setInstanceName(System.nanoTime() + "");
         producer.start();
         awaitQuickRoutes(producer);
     }
@@ -126,6 +136,13 @@ public final class ClassicProgram {
 
     private void run(String command, String... words) throws Exception {
         switch (command) {
+            case "set":
+                for (int i = 1; i < words.length; i++) {
+                    String[] setting = words[i].split("=", 2);
+                    System.setProperty(words[0] + '.' + setting[0], setting[1]);
+                }
+                say("set");
+                return;
             case "send":
                 lastByGroup.put(words[0], new Message(words[1], words[2], words[3], words[4].getBytes("UTF-8")));
                 sent(producer(words[0]).send(lastByGroup.get(words[0])));
@@ -289,7 +306,7 @@ public final class ClassicProgram {
     private TransactionMQProducer transactions(String group) throws Exception {
         TransactionMQProducer producer = (TransactionMQProducer) producers.get("tx:" + group);
         if (producer == null) {
-            producer = new TransactionMQProducer(group, hook());
+            producer = new TransactionMQProducer(group, hook(group));
             producer.setTransactionListener(new TransactionListener() {
                 @Override
                 public LocalTransactionState executeLocalTransaction(Message message, Object decision) {
@@ -327,13 +344,9 @@ public final class ClassicProgram {
     /** Bodies that begin with "fail" fail once, those with "poison" always, as does the key "poison". */
     private void consume(String group, String topic, String tags, boolean orderly) throws Exception {
         DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(
-                group, hook(), new org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely());
-        consumer.setNamesrvAddr(servers);
-        consumer.setUseTLS(Boolean.getBoolean("tls"));
-        consumer.setInstanceName(System.nanoTime() + "");
+                group, hook(group), new org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely());
+        configure(consumer, group);
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET);
-        consumer.setPollNameServerInterval(POLL_MILLIS);
-        consumer.setMqClientApiTimeout(TIMEOUT_MILLIS);
         consumer.setMaxReconsumeTimes(Integer.getInteger("attempts", 16));
         if (Boolean.getBoolean("broadcast")) {
             // The type has another package in each version.
@@ -377,12 +390,8 @@ public final class ClassicProgram {
     }
 
     private void lite(String group, String topic) throws Exception {
-        DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(group, hook());
-        consumer.setNamesrvAddr(servers);
-        consumer.setUseTLS(Boolean.getBoolean("tls"));
-        consumer.setInstanceName(System.nanoTime() + "");
-        consumer.setPollNameServerInterval(POLL_MILLIS);
-        consumer.setMqClientApiTimeout(TIMEOUT_MILLIS);
+        DefaultLitePullConsumer consumer = new DefaultLitePullConsumer(group, hook(group));
+        configure(consumer, group);
         consumer.subscribe(topic, "*");
         consumer.start();
         Thread reader = new Thread(() -> {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,6 +49,7 @@ class NameServersIT {
     }
 
     @Test
+    @LongRun
     void staleLeaderCannotOverwriteTheRoute() {
         try (ArgosyClient client = cluster.newClient()) {
             Group before = await().ignoreExceptions()

@@ -279,6 +279,11 @@ final class RemotingClientProcess implements AutoCloseable {
         return line;
     }
 
+    /** Sets {@code servers}, {@code tls} or credentials for a producer or consumer group, before its first use. */
+    void configure(String group, String... settings) {
+        request("set", "set", group, String.join("\t", settings));
+    }
+
     void kill() {
         process.destroyForcibly();
         process.onExit().join();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.testing.LongRun;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,16 +45,18 @@ class RemotingClientsIT {
     @AutoClose
     private static RemotingClientProcess v4DirectClientWithOneRetry;
 
-    @AutoClose
-    private static RemotingClientProcess v5DirectClientWithTls;
-
     @BeforeAll
     static void startClients(TestCluster shared) {
         cluster = shared;
         v4Client = cluster.remotingClient(VERSION_4);
         v5Client = cluster.remotingClient(VERSION_5);
         v4DirectClientWithOneRetry = RemotingClientProcess.start(VERSION_4, cluster.replicaAddress(1), "attempts=1");
-        v5DirectClientWithTls = RemotingClientProcess.start(VERSION_5, cluster.replicaAddress(2), "tls=true");
+    }
+
+    private static void connectV5ToAReplicaWithTls(String... groups) {
+        for (String group : groups) {
+            v5Client.configure(group, "servers=" + cluster.replicaAddress(2), "tls=true");
+        }
     }
 
     /** Waits for a consumer group's delivery with this index, and returns its fields. */
@@ -68,18 +71,19 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void remotingAndGrpcClientsReadEachOthersMessages() {
         cluster.runCli("topic", "create", "classic-mixed");
+        connectV5ToAReplicaWithTls("mixed-tls", "classic-young");
         List<String> sent = v4Client.request("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
         assertThat(v4Client.request("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
-        v5DirectClientWithTls.request("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
-        v5DirectClientWithTls.request("sent", "batch", "p", "classic-mixed", "one", "two");
+        v5Client.request("sent", "send", "mixed-tls", "classic-mixed", "b", "k2", "from 5");
+        v5Client.request("sent", "batch", "mixed-tls", "classic-mixed", "one", "two");
         cluster.runCli("produce", "classic-mixed", "-m", "from argosy");
 
         v4Client.request("consuming", "consume", "classic-old", "classic-mixed");
-        v5DirectClientWithTls.request("consuming", "consume", "classic-young", "classic-mixed", "a");
+        v5Client.request("consuming", "consume", "classic-young", "classic-mixed", "a");
         await().untilAsserted(() -> {
             assertThat(v4Client.receivedBodies("classic-old"))
                     .containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
-            assertThat(v5DirectClientWithTls.receivedBodies("classic-young")).containsExactly("from 4", "from 4");
+            assertThat(v5Client.receivedBodies("classic-young")).containsExactly("from 4", "from 4");
         });
         assertThat(cluster.runCli("consume", "classic-mixed", "--group", "official", "--count", "6"))
                 .contains("from 4", "from 5", "two", "from argosy");
@@ -179,6 +183,7 @@ class RemotingClientsIT {
     /** {@link FlinkSinkIT} adds a full checkpoint interval and a failover. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
+    @LongRun
     void flinkSinkTransactionsStayPendingUntilTheCheckpoint() {
         String topic = "classic-flink";
         cluster.runCli("topic", "create", topic, "--queues", "2");
@@ -274,7 +279,8 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void replyReachesTheRequestingClient() {
         cluster.runCli("topic", "create", "classic-questions");
-        v5DirectClientWithTls.request("consuming", "consume", "classic-answers", "classic-questions");
+        connectV5ToAReplicaWithTls("classic-answers", "answers");
+        v5Client.request("consuming", "consume", "classic-answers", "classic-questions");
 
         assertThat(v4DirectClientWithOneRetry.request("answered", "request", "p", "classic-questions", "why"))
                 .containsExactly("answered", "answer to why");

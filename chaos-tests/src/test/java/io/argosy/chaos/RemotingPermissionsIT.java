@@ -42,9 +42,12 @@ class RemotingPermissionsIT {
         cluster.runCli("topic", "create", "rights", "--queues", "2");
         try (RemotingClientProcess client =
                         cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopUserSecret);
-                RemotingClientProcess stranger = cluster.remotingClient("5.3.3");
-                RemotingClientProcess liar = RemotingClientProcess.start(
-                        "5.3.3", cluster.replicaAddress(1), "accessKey=classic-shop", "secretKey=wrong")) {
+                RemotingClientProcess rejected = cluster.remotingClient("5.3.3")) {
+            rejected.configure(
+                    "wrong-secret",
+                    "servers=" + cluster.replicaAddress(1),
+                    "accessKey=classic-shop",
+                    "secretKey=wrong");
             client.request("consuming", "consume", "rights-second", "rights");
             client.request("consuming", "consume", "rights-first", "rights");
 
@@ -52,8 +55,8 @@ class RemotingPermissionsIT {
                 client.request("sent", "send", "p", "rights", "a", "k", "m" + i);
             }
             awaitReceived(client, "rights-first", 4);
-            for (RemotingClientProcess rejected : List.of(stranger, liar)) {
-                rejected.sendCommand("send", "p", "rights", "a", "k", "refused");
+            for (String group : List.of("anonymous", "wrong-secret")) {
+                rejected.sendCommand("send", group, "rights", "a", "k", "refused");
                 assertThat(rejected.awaitResponse("failed").toString()).contains("No route info of this topic");
             }
 
@@ -72,6 +75,7 @@ class RemotingPermissionsIT {
     }
 
     @Test
+    @LongRun
     void operatorCreatesATopicWithMqadmin() {
         assertThat(runMqadmin("updateTopic", "-c", "argosy", "-t", "rights-created", "-r", "3", "-w", "3"))
                 .contains("success");

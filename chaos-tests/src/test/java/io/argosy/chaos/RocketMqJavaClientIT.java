@@ -41,6 +41,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The unmodified Java client against real processes. */
 @ExtendWith(SharedCluster.class)
@@ -62,6 +64,7 @@ class RocketMqJavaClientIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
+    @LongRun
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
         RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent = send(client, "simple-tls", MESSAGES);
@@ -85,6 +88,7 @@ class RocketMqJavaClientIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
+    @LongRun
     void pushConsumerReceivesEverything() throws Exception {
         RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent = send(client, "push", MESSAGES);
@@ -117,23 +121,22 @@ class RocketMqJavaClientIT {
         closed.get();
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource(Compression.class)
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_KILL_RESOURCE_LOCK, mode = ResourceAccessMode.READ)
-    void argosyBatchesArriveAsSingleMessagesWithAnyCompression() throws Exception {
-        for (Compression compression : Compression.values()) {
-            String topic = "batches-" + compression;
-            sendBatched(topic, compression, MESSAGES);
+    void argosyBatchesArriveAsSingleMessagesWithAnyCompression(Compression compression) throws Exception {
+        String topic = "batches-" + compression;
+        sendBatched(topic, compression, MESSAGES);
 
-            Map<String, MessageView> received =
-                    receiveByBody(cluster.grpcClient(), "batches-group-" + compression, topic, MESSAGES);
-            MessageView messageView = requireNonNull(received.get("again and again the same 42"));
-            assertThat(messageView.getTag()).contains("even");
-            assertThat(messageView.getKeys()).containsExactly("key-42");
-            assertThat(messageView.getProperties()).containsEntry("number", "42");
-            MessageView untagged = requireNonNull(received.get("again and again the same 43"));
-            assertThat(untagged.getTag()).isEmpty();
-        }
+        Map<String, MessageView> received =
+                receiveByBody(cluster.grpcClient(), "batches-group-" + compression, topic, MESSAGES);
+        MessageView messageView = requireNonNull(received.get("again and again the same 42"));
+        assertThat(messageView.getTag()).contains("even");
+        assertThat(messageView.getKeys()).containsExactly("key-42");
+        assertThat(messageView.getProperties()).containsEntry("number", "42");
+        MessageView untagged = requireNonNull(received.get("again and again the same 43"));
+        assertThat(untagged.getTag()).isEmpty();
     }
 
     @Test
@@ -209,7 +212,8 @@ class RocketMqJavaClientIT {
         RocketMqClientFactory client = cluster.grpcClient();
         send(client, "redelivery", 1);
 
-        try (SimpleConsumer consumer = client.simpleConsumer("redelivery-group", "redelivery", Duration.ofSeconds(5))) {
+        try (SimpleConsumer consumer =
+                client.simpleConsumer("redelivery-group", "redelivery", Duration.ofSeconds(LongRun.ENABLED ? 5 : 2))) {
             MessageView first = receiveOne(consumer);
             consumer.changeInvisibleDuration(first, Duration.ofMillis(500));
             MessageView second = receiveOne(consumer);
