@@ -38,6 +38,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.rocketmq.client.apis.message.MessageView;
@@ -54,6 +55,7 @@ class LoadBalancerIT {
 
     private static final int LEADER_KILLS = Integer.getInteger("argosy.kills", LongRun.RELEASE ? 10 : 4);
     private static final Duration CLIENT_STALL_MAX = Duration.ofSeconds(5);
+    private static final Duration REMOTING_PULL_TIMEOUT = Duration.ofSeconds(30);
     private static final String TOPIC = "balanced";
     private static final int QUEUES = 4;
 
@@ -158,8 +160,13 @@ class LoadBalancerIT {
                 + algorithm.lines().toList() + ":");
         pauses.forEach((client, pause) -> System.out.println("  " + client + ": " + pause.toMillis() + " ms"));
         System.out.println("failed operations: " + failures.size() + " " + Set.copyOf(failures));
+        Duration remotingConsumerStallMax =
+                remoting.consumersMissedAClose() ? CLIENT_STALL_MAX.plus(REMOTING_PULL_TIMEOUT) : CLIENT_STALL_MAX;
         assertThat(pauses)
-                .allSatisfy((client, pause) -> assertThat(pause).as(client).isLessThanOrEqualTo(CLIENT_STALL_MAX));
+                .allSatisfy((client, pause) -> assertThat(pause)
+                        .as(client)
+                        .isLessThanOrEqualTo(
+                                client.matches("remoting.*consumer") ? remotingConsumerStallMax : CLIENT_STALL_MAX));
         assertEveryConsumerGotEveryMessage(remoting);
         assertLogsAreJson(cluster);
     }
@@ -318,22 +325,42 @@ class LoadBalancerIT {
     }
 
     /** The processes with {@code rocketmq-client} 4.9.8 and 5.3.3. */
-    private record RemotingClients(RemotingClientProcess version4, RemotingClientProcess version5) {}
+    private record RemotingClients(
+            RemotingClientProcess version4,
+            RemotingClientProcess version5,
+            RemotingClientProcess consumers,
+            Path consumersHome) {
+
+        /**
+         * Returns whether the consumers' log shows a race inside the client, which no server can prevent. If another thread replaces
+         * a closed connection first, the client skips its close handler, and the pulls on that connection wait for their timeout.
+         */
+        boolean consumersMissedAClose() throws IOException {
+            String log = Files.readString(consumersHome.resolve("logs/rocketmqlogs/rocketmq_client.log"));
+            return Pattern.compile("channelInactive, the (channel\\[.*])")
+                    .matcher(log)
+                    .results()
+                    .anyMatch(closed -> !log.contains("CLOSE " + closed.group(1)));
+        }
+    }
 
     /**
      * Starts remoting clients with their default timeouts. Consumers of version 4 are left out, because they notice only
      * a TCP reset, and HAProxy closes connections normally. The documentation states that limit.
      */
-    private RemotingClients startRemotingClients(String address) {
+    private RemotingClients startRemotingClients(String address) throws IOException {
         RemotingClientProcess version4 =
                 registerForCleanup(RemotingClientProcess.start("4.9.8", address, "timeout=3000", "pause=50"));
         RemotingClientProcess version5 =
                 registerForCleanup(RemotingClientProcess.start("5.3.3", address, "timeout=3000", "pause=50"));
-        version5.request("consuming", "consume", "push", TOPIC);
-        version5.request("consuming", "lite", "lite-pull", TOPIC);
+        Path home = Files.createTempDirectory(TestCluster.workPath(""), "consumers");
+        RemotingClientProcess consumers =
+                registerForCleanup(RemotingClientProcess.start("5.3.3", address, "timeout=3000", "user.home=" + home));
+        consumers.request("consuming", "consume", "push", TOPIC);
+        consumers.request("consuming", "lite", "lite-pull", TOPIC);
         version4.request("loading", "load", "ordered", "producer", TOPIC);
         version5.request("loading", "load", "plain", "producer", TOPIC);
-        return new RemotingClients(version4, version5);
+        return new RemotingClients(version4, version5, consumers, home);
     }
 
     private Queue<Progress> progressEventsOf(String client) {
@@ -365,7 +392,7 @@ class LoadBalancerIT {
         all.put("remoting 4.9.8 producer", progressOf(remoting.version4.linesStartingWith("acked", TOPIC)));
         all.put("remoting 5.3.3 producer", progressOf(remoting.version5.linesStartingWith("acked", TOPIC)));
         for (String group : List.of("push", "lite-pull")) {
-            List<Line> received = remoting.version5.linesStartingWith("got", group);
+            List<Line> received = remoting.consumers.linesStartingWith("got", group);
             for (int queue = 0; queue < QUEUES; queue++) {
                 String id = Integer.toString(queue);
                 all.put(

@@ -68,8 +68,8 @@ final class RemotingClientProcess implements AutoCloseable {
     static RemotingClientProcess startProgram(String name, String version, String servers, String... properties) {
         Path program = CLASSES_BY_VERSION.computeIfAbsent(name + version, key -> compile(name, version));
         List<String> command = javaCommand("-Xmx128m", "-cp", program + ":" + libraryDirectory(version) + "/*");
-        Arrays.stream(properties).forEach(property -> command.add("-D" + property));
         command.add("-Duser.home=" + TestCluster.requiredProperty("argosy.work"));
+        Arrays.stream(properties).forEach(property -> command.add("-D" + property));
         command.add(name);
         command.add(servers);
         try {
