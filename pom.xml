@@ -396,7 +396,7 @@
           <version>3.6.1</version>
           <configuration>
             <forkCount>${argosy.forks}</forkCount>
-            <!-- Bytecode verification takes a tenth of a JVM's warm-up. Integration tests and servers keep it. -->
+            <!-- Bytecode verification takes a tenth of a JVM's warm-up. The programs of PackedJarsIT keep it. -->
             <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m -Xms512m -Xmx2g -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
@@ -416,7 +416,7 @@
             <!-- One JVM, so that one cluster runs at a time. -->
             <forkCount>1</forkCount>
             <summaryFile>${project.build.directory}/failsafe-reports/${tempDir}-summary.xml</summaryFile>
-            <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m</argLine>
+            <argLine>${argLine} ${argosy.jvmFlags} -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>

@@ -10,10 +10,6 @@
   <name>Argosy :: namesrv</name>
   <description>Routes: who leads which group, which topics live where</description>
 
-  <properties>
-    <argosy.skip>${argosy.skip.embedded}</argosy.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>

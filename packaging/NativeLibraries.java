@@ -1,3 +1,4 @@
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ final class NativeLibraries {
                 Files.copy(jar, copy);
                 return;
             }
-            try (OutputStream file = Files.newOutputStream(copy);
+            try (OutputStream file = new BufferedOutputStream(Files.newOutputStream(copy));
                     ZipOutputStream to = new ZipOutputStream(file)) {
                 for (ZipEntry entry : entries) {
                     if (isWanted(entry.getName(), platforms)) {
