@@ -18,27 +18,11 @@ run_parts() {
     if [[ $(modules_of_part "$name") = *chaos-tests* ]]; then create_class_archive & wait; break; fi
   done
   for name in $alone; do start_part "$name"; await_fewer_parts_than 1; done
-  while [ -n "${parallel// /}" ]; do
+  for name in $parallel; do
     await_fewer_parts_than $((cores > 4 ? 4 : cores))
-    # shellcheck disable=SC2086
-    until name=$(first_startable_part $parallel); do await_fewer_parts_than ${#running_parts[@]}; done
     start_part "$name"
-    parallel="$parallel " parallel=${parallel/ $name / }
   done
   await_fewer_parts_than 1
-}
-
-# first_startable_part NAME...: fails if each of the parts must wait for a running one.
-first_startable_part() {
-  local name running
-  for name in "$@"; do
-    for running in ${running_parts[@]+"${running_parts[@]}"}; do
-      if is_marked serial "$name" && is_marked serial "$running"; then continue 2; fi
-    done
-    echo "$name"
-    return 0
-  done
-  return 1
 }
 
 start_part() {
