@@ -42,7 +42,7 @@ public final class MajorityWallClock implements InstantSource {
     private static final long JUMP_CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(30);
     /**
      * The maximum round-trip time of a request for another replica's time. Slower responses are ignored, because the
-     * reported time is only accurate to half the round-trip time.
+     * reported time can be behind by the round-trip time.
      */
     private static final long ROUND_TRIP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
@@ -228,8 +228,8 @@ public final class MajorityWallClock implements InstantSource {
      */
     public synchronized void recordSample(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
         if (answeredNanos - askedNanos <= ROUND_TRIP_NANOS_MAX) {
-            long readNanos = askedNanos + (answeredNanos - askedNanos) / 2;
-            samples.put(replica, new ClockSample(theirMillis - monotonicMillis(readNanos), answeredNanos));
+            // The peer may have read its clock just now. Assuming an earlier moment could deliver messages early.
+            samples.put(replica, new ClockSample(theirMillis - monotonicMillis(answeredNanos), answeredNanos));
             compareWithPeers();
         }
     }

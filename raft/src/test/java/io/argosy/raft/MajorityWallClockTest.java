@@ -235,6 +235,17 @@ class MajorityWallClockTest {
     }
 
     @Test
+    void slowRequestForAPeersTimeDoesNotSetTheClockAhead() {
+        localSkewMillis = DAY;
+        long askedNanos = monotonicNanos;
+        advanceTime(400);
+
+        clock.recordSample(new ReplicaId(2), nowMillis, askedNanos, monotonicNanos);
+
+        assertThat(clock.millis()).isEqualTo(nowMillis);
+    }
+
+    @Test
     void peerClockSampleWithALongRoundTripIsIgnored() {
         clock.recordSample(
                 new ReplicaId(2), nowMillis + DAY, monotonicNanos, monotonicNanos + TimeUnit.SECONDS.toNanos(2));
