@@ -86,6 +86,11 @@ public final class BrokerGroupCluster {
         return ownUuid().map(state.directory()::directoryOf).orElse(EMPTY);
     }
 
+    /** Returns whether the state was restored, and still has the directory of the broker group that wrote the backup. */
+    public boolean hasRestoredDirectory() {
+        return !state.directory().isEmpty() && stored().equals(EMPTY);
+    }
+
     /** Returns whether this replica has never known another broker group. */
     public boolean isAlone() {
         return state.directory().isEmpty()

@@ -476,7 +476,9 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
     public void syncLeadership() {
         LeadershipView.View view = dependencies.leadership().view();
         long current = view.isLeader() ? view.term() : NOT_LEADING;
-        long currentEpoch = view.isLeader() ? dependencies.groupTable().coordinatorEpoch() : NO_EPOCH;
+        // The epoch of a restored directory is about to end, and its members with it.
+        boolean coordinates = view.isLeader() && (cluster == null || !cluster.hasRestoredDirectory());
+        long currentEpoch = coordinates ? dependencies.groupTable().coordinatorEpoch() : NO_EPOCH;
         if (current == term && currentEpoch == epoch) {
             return;
         }
@@ -489,10 +491,10 @@ public final class GroupCoordinator implements GroupCoordinatorApi, CoordinatedG
         host.clear();
         forwarder = null;
         epoch = currentEpoch;
-        if (view.isLeader()) {
-            if (current != term) {
-                reconnecting.onElected();
-            }
+        if (view.isLeader() && current != term) {
+            reconnecting.onElected();
+        }
+        if (coordinates) {
             // Sessions must expire even if no member ever contacts this leader.
             dependencies.groupTable().groups().stream()
                     .filter(name -> !dependencies

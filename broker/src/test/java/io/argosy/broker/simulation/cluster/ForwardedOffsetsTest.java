@@ -9,6 +9,7 @@ import io.argosy.broker.api.GroupError;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.MergeDirectory;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
@@ -84,6 +85,20 @@ final class ForwardedOffsetsTest {
         assertThat(world.running)
                 .allMatch(leader -> leader.cluster.view().unavailable().isEmpty());
         assertThat(coordinatorSeenBy(added)).contains("a");
+    }
+
+    @Test
+    void restoredBrokerGroupAcceptsNoMemberInTheEpochOfItsPredecessor() {
+        SimulatedLeader restored = world.start("copy");
+        restored.create("local");
+        world.run(100);
+        restored.propose(new MergeDirectory(1, first.uuid, first.cluster.stored()));
+        SimulatedConsumer consumer = new SimulatedConsumer("local", restored);
+
+        assertThatThrownBy(() -> world.await(consumer.start())).hasMessageContaining("not the coordinator");
+        world.run(3000);
+        world.await(consumer.start());
+        assertThat(world.await(consumer.commit(1, ""))).isEmpty();
     }
 
     @Test
