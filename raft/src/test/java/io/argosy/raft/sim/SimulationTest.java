@@ -43,7 +43,7 @@ class SimulationTest {
 
     @Test
     void partitionedLeaderIsReplacedWithinTwoElectionTimeouts() {
-        for (int seed = 0; seed < (LongRun.ENABLED ? 50 : 15); seed++) {
+        for (int seed = 0; seed < 50; seed++) {
             assertIsolatedLeaderIsReplaced(idleGroup(seed), 1_200, 650);
         }
     }
@@ -53,8 +53,7 @@ class SimulationTest {
     @Tag("R61")
     void leaderSurvivesTwentyPercentPacketLossButIsReplacedWhenItIsPartitioned() {
         long changes = 0;
-        int seeds = LongRun.ENABLED ? 10 : 5;
-        for (int seed = 0; seed < seeds; seed++) {
+        for (int seed = 0; seed < 10; seed++) {
             RaftSimulation simulation = idleGroup(seed);
             simulation.network().losePackets(0.2);
             simulation.runFor(20_000 * MILLI);
@@ -65,7 +64,7 @@ class SimulationTest {
             changes += awaitLeader(simulation).core().term() - term;
             assertIsolatedLeaderIsReplaced(simulation, 10_000, 3_100);
         }
-        assertThat(changes).as("new terms in %d minutes", seeds).isLessThanOrEqualTo(seeds / 5);
+        assertThat(changes).as("new terms in ten minutes").isLessThanOrEqualTo(2);
     }
 
     /** R8, R12. */

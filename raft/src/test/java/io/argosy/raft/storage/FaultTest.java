@@ -389,10 +389,9 @@ class FaultTest {
     /** Found by simulation: recovery writes the end of the log again, and a torn write destroyed what was synced. */
     @Test
     void powerFailureWhileOpeningLosesNoEntries() throws IOException {
-        int seeds = LongRun.ENABLED ? 30 : 10;
-        for (int failing = 1, seedsThatLostPower = seeds; seedsThatLostPower > 0; failing++) {
+        for (int failing = 1, seedsThatLostPower = 30; seedsThatLostPower > 0; failing++) {
             seedsThatLostPower = 0;
-            for (int seed = 0; seed < seeds; seed++) {
+            for (int seed = 0; seed < 30; seed++) {
                 disk = new FaultyDisk(new java.util.SplittableRandom(seed));
                 DiskReplicaStore store = openAndJoin(64 << 10);
                 store.runMaintenance();

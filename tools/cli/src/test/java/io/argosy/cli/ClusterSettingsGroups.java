@@ -126,7 +126,6 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         private final int port;
         private Optional<SettingsTable> table = Optional.empty();
         private boolean leaderless;
-        private boolean rejectsCommands;
         private boolean missingPermissionsTruncated;
         private volatile boolean enforcesTenantLimits = true;
         private Optional<UnaryOperator<ClusterSettings>> concurrentEdit = Optional.empty();
@@ -167,17 +166,6 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             timeout = OUTAGE_TIMEOUT;
             synchronized (groups) {
                 leaderless = true;
-            }
-        }
-
-        /**
-         * Responds to changes as if there were no leader, but still copies the settings of the other broker groups, so
-         * that no command waits for that. The timeout becomes so short that any command can fail on a busy machine.
-         */
-        public void rejectCommandsWithShortTimeout() {
-            timeout = "1s";
-            synchronized (groups) {
-                rejectsCommands = true;
             }
         }
 
@@ -230,7 +218,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         public void replaceSettings(ReplaceSettingsRequest request, StreamObserver<ReplaceSettingsResponse> responses) {
             ReplaceSettingsResponse.Builder response = ReplaceSettingsResponse.newBuilder();
             synchronized (groups) {
-                if (leaderless || rejectsCommands) {
+                if (leaderless) {
                     response.setStatus(status(AdminCode.ADMIN_CODE_NO_LEADER));
                 } else if (concurrentEdit.isPresent() && pendingRequest.isEmpty()) {
                     pendingRequest = Optional.of(request);

@@ -1,19 +1,16 @@
 package io.argosy.cli.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ClusterSettingsGroups;
 import io.argosy.cli.Run;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,34 +127,20 @@ final class ClusterSettingsEditorTest {
         assertUserSecretCount(2);
     }
 
-    @Test
-    void settingsOwnerThatRejectsChangesCanBeReplacedByAnotherBrokerGroup() {
-        await().untilAsserted(
-                        () -> assertOwnerCanBeReplaced(ClusterSettingsGroups.Group::rejectCommandsWithShortTimeout));
-    }
-
-    @Test
-    @LongRun
-    void leaderlessSettingsOwnerBlocksChangesButCanBeReplacedByAnotherBrokerGroup() throws IOException {
-        assertOwnerCanBeReplaced(ClusterSettingsGroups.Group::loseLeaderPermanently);
-    }
-
-    private ClusterSettingsGroups newCluster() throws IOException {
-        return new ClusterSettingsGroups(Files.createTempDirectory(directory, "cluster"), "a", "b");
-    }
-
     /** Each command waits for its whole timeout, so they run in parallel on separate clusters. */
-    private void assertOwnerCanBeReplaced(Consumer<ClusterSettingsGroups.Group> fault) throws IOException {
-        try (ClusterSettingsGroups changing = newCluster();
-                ClusterSettingsGroups moving = newCluster();
-                ClusterSettingsGroups replacing = newCluster()) {
-            for (ClusterSettingsGroups groups : List.of(changing, moving, replacing)) {
+    @Test
+    void leaderlessSettingsOwnerBlocksChangesButCanBeReplacedByAnotherBrokerGroup() throws IOException {
+        try (ClusterSettingsGroups moving =
+                        new ClusterSettingsGroups(Files.createDirectory(directory.resolve("moving")), "a", "b");
+                ClusterSettingsGroups replacing =
+                        new ClusterSettingsGroups(Files.createDirectory(directory.resolve("replacing")), "a", "b")) {
+            for (ClusterSettingsGroups groups : List.of(groups, moving, replacing)) {
                 groups.run("user create shop").assertSucceeded();
-                fault.accept(groups.group("a"));
+                groups.group("a").loseLeaderPermanently();
             }
 
             List<Run> runs = Run.runInParallel(List.of(
-                    () -> changing.run("user create stock"),
+                    () -> groups.run("user create stock"),
                     () -> moving.run("cluster home b"),
                     () -> replacing.run("cluster home b --replace")));
 
