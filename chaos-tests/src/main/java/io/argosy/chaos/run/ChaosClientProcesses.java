@@ -6,6 +6,7 @@ import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
 import io.argosy.chaos.history.HistoryEventWriter;
 import io.argosy.chaos.load.LoadMain;
+import io.argosy.chaos.load.StuckMain;
 import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -155,6 +156,10 @@ final class ChaosClientProcesses implements AutoCloseable {
         if (library == ClientLibrary.OFFICIAL) {
             // This client has one response thread per CPU, and a transaction status check can block one per session.
             command.add(1, "-XX:ActiveProcessorCount=8");
+        }
+        if (main == StuckMain.class) {
+            // Linux divides the CPU among sessions. In the session of the busy clients, each start takes half a minute.
+            command.add(0, "setsid");
         }
         command.addAll(List.of("--endpoints=" + work.endpoints, "--facts=" + facts, "--number=" + number));
         command.addAll(options);
