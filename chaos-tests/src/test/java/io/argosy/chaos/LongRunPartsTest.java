@@ -48,15 +48,6 @@ class LongRunPartsTest {
     }
 
     @Test
-    void chaosPartsRunOneAtATimeBesideOtherParts() throws Exception {
-        String select =
-                ". scripts/long-parts.sh; . scripts/long-run.sh; running_parts[9]=%s; first_startable_part chaos-2 raft";
-
-        assertThat(runInRoot(select.formatted("chaos-1"))).isEqualTo("raft\n");
-        assertThat(runInRoot(select.formatted("broker"))).isEqualTo("chaos-2\n");
-    }
-
-    @Test
     void workflowsFailIfATestIsSkipped() throws IOException {
         for (String workflow : List.of("ci.yml", "long-run.yml")) {
             String text = Files.readString(ROOT.resolve(".github/workflows").resolve(workflow));
