@@ -6,13 +6,14 @@ cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'USAGE'
-Usage: scripts/test.sh [--long] [-DKEY=VALUE...] CLASS[#METHOD]...
+Usage: scripts/test.sh [--long | --release] [-DKEY=VALUE...] CLASS[#METHOD]...
        scripts/test.sh --compile [MODULE...]
 
 Compiles the changed files and the files that they affect, and runs the named tests. CLASS is a simple name, a qualified
 name or the path of a source file. Integration tests need the packaged jars, so Maven updates those first.
 
   --long        also run the methods marked @LongRun, with the seeds and counts of the long run
+  --release     like --long, with the methods marked @ReleaseRun and the full counts
   -DKEY=VALUE   set a system property of the tests, such as -Dargosy.firstSeed=7
   --compile     only compile the modules and their tests (default: all modules)
 
@@ -35,6 +36,7 @@ for argument in "$@"; do
     -h | --help) usage; exit 0 ;;
     --compile) compile_only=yes ;;
     --long) properties+=(-Dargosy.long=true) ;;
+    --release) properties+=(-Dargosy.long=true -Dargosy.release=true) ;;
     -D?*) properties+=("$argument") ;;
     -*) reject "Unknown option $argument" ;;
     *) names+=("${argument%/}") ;;
@@ -62,9 +64,10 @@ tests=''
 for name in "${names[@]}"; do
   class=${name%%#*} method=''
   [[ $name != *#* ]] || method=${name#*#} method=${method%%(*}
+  [[ $method != *[*.+]* ]] || reject "Name one method, not the pattern '$method'"
   class=${class%.java} class=${class##*src/test/java/}
   found=$(find {.,libs,client,tools}/*/src/test/java -path "*/${class//.//}.java")
-  [ -n "$found" ] || reject "No test class is named '$class'"
+  [ -n "$found" ] || reject "No test class is named '$class'. Write CLASS or CLASS#METHOD"
   for file in $found; do
     file=${file#./} class=${file#*/src/test/java/} class=${class%.java}
     tests+="${file%%/src/*} ${class//\//.} $method"$'\n'
@@ -82,7 +85,7 @@ run_with_launcher() {
   local class method selectors=() expected='' classpath settings=("${properties[@]}") log=$PWD/$1/target/test.log
   while read -r _ class method; do
     selectors+=("--select-class=$class" "--include-methodname=$class([$].*)?#${method:-.*}")
-    expected+=" ${class##*.} ${method:+$method(}"
+    expected+=" ${method:-${class##*.}}${method:+(}"
   done < <(grep "^$1 " <<<"$tests")
   classpath=$(test_classpath "$1")
   [ "$1" != chaos-tests ] || settings+=("-Dargosy.home=$PWD" "-Dargosy.work=$PWD/$1/target/work" "-Duser.home=$PWD/$1/target/work")
@@ -96,7 +99,7 @@ run_with_launcher() {
     "--redirect-stdout=$log" "--redirect-stderr=$log" "${selectors[@]}" </dev/null) |
     awk -v output="$1/target/test.log" -v expected="$expected" '
       /^\[ +[0-9]+ (tests|containers) / { count[$3 " " $4] = $2; next }
-      NF { print; report = report $0 }
+      NF { sub(/scripts.verify.sh --/, "scripts/test.sh --"); print; report = report $0 }
       END {
         for (i = split(expected, names); i > 0; i--) {
           if (!index(report, " " names[i])) { sub(/[(]/, "", names[i]); print "No test matches " names[i]; missing = 1 }

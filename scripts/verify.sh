@@ -43,8 +43,9 @@ while [ $# -gt 0 ]; do
       base=${1#*=}
       git rev-parse --quiet --verify "$base^{commit}" >/dev/null || reject "'$base' is not a commit" ;;
     --part | --part=*)
-      [ -z "$part" ] || reject "--part can be given only once"
+      [ -z "$part" ] || reject "--part can be given only once; separate the names with commas"
       if [ "$1" = --part ]; then shift; part=${1:-}; else part=${1#*=}; fi
+      [ -n "$part" ] || reject "--part needs a name. The parts are: $(list_parts | xargs)"
       part=$(tr , '\n' <<<"$part" | awk '!seen[$0]++')
       while read -r name; do
         is_part "$name" || reject "Unknown part '$name'. The parts are: $(list_parts | xargs)"
@@ -60,7 +61,7 @@ while [ $# -gt 0 ]; do
       options+=("$1" "$2"); shift ;;
     help | lint | long | release | changed | list-parts) reject "Write --$1 instead of $1" ;;
     *)
-      ! is_part "$1" || reject "To select a part, write --part $1"
+      ! is_part "$1" || reject "To select a part, write --part ${part:+${part//$'\n'/,},}$1"
       [[ $base != HEAD || $1 = -* ]] || reject "To name a commit, write --changed=$1"
       options+=("$1") ;;
   esac
@@ -72,6 +73,7 @@ if [ "$list" = yes ]; then
   exit
 fi
 [ -z "$part" ] || [ "$long_run" = yes ] || reject "--part needs --long"
+[ "$lint$release" != yesyes ] || reject "--lint and --release cannot be combined"
 [ "$lint$long_run" != yesyes ] || reject "--lint and --long cannot be combined"
 [ -z "$base" ] || [ "$lint$long_run" = nono ] || reject "--changed applies only to the ordinary run"
 [ "$build" = yes ] || [ -d examples/target/test-classes ] || reject "--no-build needs the build of an earlier run"
