@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,13 +37,13 @@ final class GoldenNamesTest {
 
     @Test
     void noCommandOrOptionIsRemoved() throws IOException {
-        SortedSet<String> names = new TreeSet<>();
+        Set<String> names = new TreeSet<>();
         addOptions(CommandTree.ROOT, names);
 
         assertNoNameIsRemoved("commands.txt", names);
     }
 
-    private static void addOptions(CommandLine command, SortedSet<String> names) {
+    private static void addOptions(CommandLine command, Set<String> names) {
         String name = command.getCommandSpec().qualifiedName();
         names.add(name);
         command.getCommandSpec()
@@ -55,7 +54,7 @@ final class GoldenNamesTest {
 
     @Test
     void noOutputFieldIsRemoved() throws IOException {
-        SortedSet<String> fields = new TreeSet<>();
+        Set<String> fields = new TreeSet<>();
         changeUsers(fields);
         sendAndReceive(fields);
         runFileCommands(fields);
@@ -64,7 +63,7 @@ final class GoldenNamesTest {
         assertNoNameIsRemoved("fields.txt", fields);
     }
 
-    private static void assertNoNameIsRemoved(String file, SortedSet<String> names) throws IOException {
+    private static void assertNoNameIsRemoved(String file, Set<String> names) throws IOException {
         Path golden = GOLDEN_DIRECTORY.resolve(file);
         if (WRITES) {
             names.addAll(Files.readAllLines(golden));
@@ -77,7 +76,7 @@ final class GoldenNamesTest {
     }
 
     /** Repeats a command with the next variant of the responses while its kind of output lacks a recorded field. */
-    private void runAdminCommands(SortedSet<String> fields) throws IOException {
+    private void runAdminCommands(Set<String> fields) throws IOException {
         List<String> recorded = Files.readAllLines(GOLDEN_DIRECTORY.resolve("fields.txt"));
         try (CannedResponseCluster cluster = new CannedResponseCluster(directory)) {
             for (String line : List.of(
@@ -150,7 +149,7 @@ final class GoldenNamesTest {
         }
     }
 
-    private void changeUsers(SortedSet<String> fields) throws IOException {
+    private void changeUsers(Set<String> fields) throws IOException {
         try (ClusterSettingsGroups groups = new ClusterSettingsGroups(directory, "a")) {
             for (String line : List.of(
                     "user create u",
@@ -172,7 +171,7 @@ final class GoldenNamesTest {
         }
     }
 
-    private void sendAndReceive(SortedSet<String> fields) throws IOException {
+    private void sendAndReceive(Set<String> fields) throws IOException {
         Path lines = Files.writeString(directory.resolve("lines"), "one\ntwo\n");
         Path config = Files.writeString(directory.resolve("config"), "groups: {g: {attempts: 20}}");
         try (DevCluster cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone)) {
@@ -201,7 +200,7 @@ final class GoldenNamesTest {
         addOutputFields(Run.of("log dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
     }
 
-    private void runFileCommands(SortedSet<String> fields) throws IOException {
+    private void runFileCommands(Set<String> fields) throws IOException {
         addOutputFields(Run.of("cluster secret --new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
         addOutputFields(
                 Run.of("tls init --hosts=a --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
@@ -212,7 +211,7 @@ final class GoldenNamesTest {
     }
 
     /** Returns the kinds of the printed documents. */
-    private static Set<String> addOutputFields(Run run, SortedSet<String> fields) throws IOException {
+    private static Set<String> addOutputFields(Run run, Set<String> fields) throws IOException {
         Set<String> kinds = new TreeSet<>();
         String printed = run.out()
                 + run.err().lines().filter(line -> line.startsWith("{")).reduce("", String::concat);
@@ -227,7 +226,7 @@ final class GoldenNamesTest {
         return kinds;
     }
 
-    private static void addFields(String kind, String above, JsonNode node, SortedSet<String> fields) {
+    private static void addFields(String kind, String above, JsonNode node, Set<String> fields) {
         node.properties().forEach(field -> {
             String name = above + field.getKey();
             fields.add(kind + " " + name);
