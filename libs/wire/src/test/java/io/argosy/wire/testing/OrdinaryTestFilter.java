@@ -22,8 +22,11 @@ public final class OrdinaryTestFilter implements ExecutionCondition {
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
         if (context.getTestMethod().isPresent()) {
             Class<?> type = context.getRequiredTestClass();
-            if (FILTERED_CLASSES.contains(type.getNestHost().getName())
-                    && Stream.<AnnotatedElement>of(context.getRequiredTestMethod(), type, type.getNestHost())
+            // A static nested class has no enclosing test class, so a long test can run it with its own launcher.
+            Class<?> outermost =
+                    context.getEnclosingTestClasses().stream().findFirst().orElse(type);
+            if (FILTERED_CLASSES.contains(outermost.getName())
+                    && Stream.<AnnotatedElement>of(context.getRequiredTestMethod(), type, outermost)
                             .noneMatch(
                                     each -> isAnnotated(each, LongRun.class) || isAnnotated(each, ReleaseRun.class))) {
                 return ConditionEvaluationResult.disabled("belongs to the ordinary run: scripts/verify.sh");
