@@ -167,6 +167,18 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
+    public boolean dropIfDeleted(int queueId, long offset) {
+        boolean deleted = offset < context.queueMessages().minOffset(topic.topicId(), queueId);
+        if (deleted) {
+            loop.execute(() -> runIfOpen(opened -> {
+                opened.subscription.leases.dropBelow(queueId, offset + 1);
+                opened.wake();
+            }));
+        }
+        return deleted;
+    }
+
+    @Override
     public void onUnmatchedRedeliverySkipped(int queueId, long offset) {
         log.warn(
                 "skipping a delivered, unacknowledged message that no longer matches the filter of any"

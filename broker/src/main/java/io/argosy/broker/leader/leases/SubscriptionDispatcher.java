@@ -661,7 +661,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         long first = from;
         for (UnackedRange delivery : leases.findAll(queue, from, to)) {
             long offset = delivery.offset;
-            if (delivery.state == UnackedRange.State.AWAITING_RETRY) {
+            if (delivery.state == UnackedRange.State.AWAITING_RETRY
+                    && !environment.dropIfDeleted(queue.key.queueId(), offset)) {
                 leases.remove(delivery);
                 environment.onUnmatchedRedeliverySkipped(queue.key.queueId(), offset);
             } else {

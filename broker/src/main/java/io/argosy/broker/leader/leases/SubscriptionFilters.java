@@ -64,6 +64,12 @@ final class SubscriptionFilters {
         /** Reports the range's message groups asynchronously to {@link SubscriptionDispatcher#onMessageGroupsScanned}. */
         void scanMessageGroups(int queueId, long from, long limit);
 
+        /**
+         * Returns whether retention has deleted the message, and if so drops it in a later task. It matches no filter, but
+         * skipping it would count it as read.
+         */
+        boolean dropIfDeleted(int queueId, long offset);
+
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void onUnmatchedRedeliverySkipped(int queueId, long offset);
 

@@ -62,6 +62,11 @@ abstract class SubscriptionFixture
     }
 
     @Override
+    public boolean dropIfDeleted(int queueId, long offset) {
+        return false;
+    }
+
+    @Override
     public void onUnmatchedRedeliverySkipped(int queueId, long offset) {}
 
     @Override

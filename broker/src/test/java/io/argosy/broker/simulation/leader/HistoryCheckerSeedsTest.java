@@ -53,7 +53,8 @@ class HistoryCheckerSeedsTest {
         880_005_132,
         880_010_668,
         880_011_116,
-        880_016_742
+        880_016_742,
+        157_853_970
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
