@@ -74,7 +74,8 @@ EOF
   wait_port $namesrv "$work/logs/namesrv.log"
   launch rocketmq-1 "$work/logs/1.log" "$java" -Xmx768m -XX:MaxDirectMemorySize=1g "${small[@]}" -Duser.home="$work/home/1" \
     org.apache.rocketmq.broker.BrokerStartup -c "$work/conf/1.conf"
-  wait_port "$(port 1)" "$work/logs/1.log"
+  # The port opens before the broker has registered with the name server, where the proxy must find it.
+  retry grep -q 'boot success' "$work/logs/1.log"
   # The scenarios of 5.3.3 use no gRPC. On a busy machine, the proxy needs more than one wait to generate its certificates.
   [ "$1" = 5.3.3 ] || start_proxy DefaultCluster -Xmx512m "${small[@]}" || wait_port $grpc "$work/logs/proxy.log"
 }
