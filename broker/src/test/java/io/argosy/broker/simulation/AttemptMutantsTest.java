@@ -103,8 +103,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a consumer group skips an in-flight message",
                         "leader/leases/SubscriptionDispatcher.java",
-                        "if (delivery.state == UnackedRange.State.AWAITING_RETRY\n",
-                        "if (queue.deliveries.containsKey(offset)",
+                        "delivery.state == UnackedRange.State.AWAITING_RETRY\n                    && !environment",
+                        "!environment",
                         "leader.leases.LongBacklogsTest.inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore"),
                 new Mutant(
                         "messages that came while a group was opened wait for the next one",
