@@ -839,6 +839,21 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
         });
         had.keySet().forEach(delivery -> delivery.mayHaveCrashedConsumer = true);
+        if (!graceful && had.keySet().stream().noneMatch(delivery -> delivery.done == Done.NO)) {
+            countOnlyLostDelivery(reader);
+        }
+    }
+
+    /** The broker cannot know whether a crashed consumer has received the only message that was leased to it. */
+    private void countOnlyLostDelivery(Reader crashed) {
+        Group group = group(crashed.group);
+        List<DeliveryState> lost = group.lost.sentTo(crashed.name).stream()
+                .map(group::deliveryState)
+                .filter(delivery -> delivery.done == Done.NO && !delivery.deadLettered)
+                .toList();
+        if (lost.size() == 1) {
+            lost.get(0).failureCount++;
+        }
     }
 
     /** One more attempt may count: the next leader knows neither of lost responses nor of consumer crashes. */

@@ -1,6 +1,7 @@
 package io.argosy.broker.simulation.checker;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -50,6 +51,14 @@ final class LostResponses {
                 ? new Response(
                         reader, lost.receiptHandle, lost.sentMillis, Math.min(lost.leaseExpiryMillis, shortenedMillis))
                 : lost);
+    }
+
+    /** Returns the IDs of the messages that were last sent to the consumer, and have not arrived. */
+    List<String> sentTo(String reader) {
+        return responsesByMessageId.entrySet().stream()
+                .filter(lost -> lost.getValue().consumerName.equals(reader))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     Optional<Response> responseOf(String id) {

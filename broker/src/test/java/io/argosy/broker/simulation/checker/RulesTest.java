@@ -341,6 +341,27 @@ class RulesTest {
     }
 
     @Test
+    void lostDeliveryMayCountOnlyIfItsConsumerCrashesAndHasNoOtherMessage() {
+        assertThat(deadLetterAfterLostResponse(Map.of("m1", "h1"), false)).isNull();
+        assertThat(deadLetterAfterLostResponse(Map.of("m1", "h1"), true).rule()).isEqualTo(Rule.MAX_ATTEMPTS);
+        assertThat(deadLetterAfterLostResponse(Map.of("m1", "h1", "m2", "h2"), false)
+                        .rule())
+                .isEqualTo(Rule.MAX_ATTEMPTS);
+    }
+
+    /** The consumer ends before the response arrives, and m1 is dead-lettered after one of its two attempts. */
+    private static RuleViolation deadLetterAfterLostResponse(Map<String, String> handles, boolean graceful) {
+        HistoryChecker checker = checker();
+        sendAndStore(checker, "m1", "", 0);
+        sendAndStore(checker, "m2", "", 1);
+        startConsumer(checker, "C1");
+        checker.onConsumeFailed("C1", "m1");
+        checker.onResponseSent("C1", handles, 60_000);
+        checker.onConsumerEnded("C1", graceful);
+        return catchThrowableOfType(RuleViolation.class, () -> checker.onDeadLettered("g", "m1", false));
+    }
+
+    @Test
     void fifoDeliveryMaySkipAMessageThatRetentionIsDeleting() {
         assertThatCode(() -> {
                     HistoryChecker checker = checker();

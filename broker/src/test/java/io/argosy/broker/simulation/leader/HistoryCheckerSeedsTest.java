@@ -54,7 +54,8 @@ class HistoryCheckerSeedsTest {
         880_010_668,
         880_011_116,
         880_016_742,
-        157_853_970
+        157_853_970,
+        157_854_552
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
