@@ -103,8 +103,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a consumer group skips an in-flight message",
                         "leader/leases/SubscriptionDispatcher.java",
-                        "delivery.state == UnackedRange.State.AWAITING_RETRY\n                    && !environment",
-                        "!environment",
+                        "delivery.state == UnackedRange.State.AWAITING_RETRY && offset >= minOffset",
+                        "offset >= minOffset",
                         "leader.leases.LongBacklogsTest.inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore"),
                 new Mutant(
                         "messages that came while a group was opened wait for the next one",

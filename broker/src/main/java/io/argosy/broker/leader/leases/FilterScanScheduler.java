@@ -167,15 +167,15 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public boolean dropIfDeleted(int queueId, long offset) {
-        boolean deleted = offset < context.queueMessages().minOffset(topic.topicId(), queueId);
-        if (deleted) {
+    public long dropDeleted(int queueId, long from) {
+        long minOffset = context.queueMessages().minOffset(topic.topicId(), queueId);
+        if (from < minOffset) {
             loop.execute(() -> runIfOpen(opened -> {
-                opened.subscription.leases.dropBelow(queueId, offset + 1);
+                opened.subscription.leases.dropBelow(queueId, minOffset);
                 opened.wake();
             }));
         }
-        return deleted;
+        return minOffset;
     }
 
     @Override

@@ -659,10 +659,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Acknowledges a range of messages without delivering them, except those that a consumer is processing. */
     private void skip(QueueDeliveryState queue, long from, long to) {
         long first = from;
-        for (UnackedRange delivery : leases.findAll(queue, from, to)) {
+        List<UnackedRange> deliveries = leases.findAll(queue, from, to);
+        long minOffset = deliveries.stream().anyMatch(delivery -> delivery.state == UnackedRange.State.AWAITING_RETRY)
+                ? environment.dropDeleted(queue.key.queueId(), from)
+                : from;
+        for (UnackedRange delivery : deliveries) {
             long offset = delivery.offset;
-            if (delivery.state == UnackedRange.State.AWAITING_RETRY
-                    && !environment.dropIfDeleted(queue.key.queueId(), offset)) {
+            if (delivery.state == UnackedRange.State.AWAITING_RETRY && offset >= minOffset) {
                 leases.remove(delivery);
                 environment.onUnmatchedRedeliverySkipped(queue.key.queueId(), offset);
             } else {

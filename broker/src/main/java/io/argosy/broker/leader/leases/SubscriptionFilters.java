@@ -65,10 +65,10 @@ final class SubscriptionFilters {
         void scanMessageGroups(int queueId, long from, long limit);
 
         /**
-         * Returns whether retention has deleted the message, and if so drops it in a later task. It matches no filter, but
-         * skipping it would count it as read.
+         * Returns the queue's minimum offset. If that is above {@code from}, a later task drops the deleted messages. They
+         * match no filter, but skipping them would count them as read.
          */
-        boolean dropIfDeleted(int queueId, long offset);
+        long dropDeleted(int queueId, long from);
 
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void onUnmatchedRedeliverySkipped(int queueId, long offset);

@@ -62,8 +62,8 @@ abstract class SubscriptionFixture
     }
 
     @Override
-    public boolean dropIfDeleted(int queueId, long offset) {
-        return false;
+    public long dropDeleted(int queueId, long from) {
+        return 0;
     }
 
     @Override
