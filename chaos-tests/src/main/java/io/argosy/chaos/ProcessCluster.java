@@ -45,6 +45,13 @@ public class ProcessCluster implements AutoCloseable {
     /** The timeout for adding a replica, which must copy the whole log. */
     private static final long CATCH_UP_SECONDS_MAX = 1800;
 
+    /**
+     * Runs a command in its own session, and stops it when its standard input is closed, as when this JVM exits. Linux
+     * divides the CPU among sessions, so a script would take minutes in the session of the busy clients.
+     */
+    private static final List<String> OWN_SESSION_PREFIX =
+            List.of("setsid", "bash", "-c", "exec 3<&0 </dev/null; { read -r _ <&3; kill 0; } & exec \"$@\" 3<&-", "-");
+
     private final Path argosyHome;
     private final Path directory;
     private final int basePort;
@@ -364,12 +371,12 @@ public class ProcessCluster implements AutoCloseable {
             Files.createDirectories(directory);
             Path output = Files.createTempFile(directory, "script", ".out");
             try {
-                var builder =
-                        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+                var builder = new ProcessBuilder(new ArrayList<>(OWN_SESSION_PREFIX));
+                builder.command().addAll(command);
+                builder.redirectErrorStream(true).redirectOutput(output.toFile());
                 builder.environment().put("ARGOSY_PROFILE", "none");
                 builder.environment().putAll(environment);
                 Process process = builder.start();
-                process.getOutputStream().close();
                 if (!process.waitFor(secondsMax, TimeUnit.SECONDS)) {
                     process.destroyForcibly();
                     throw new IllegalStateException(String.join(" ", command) + " took longer than " + secondsMax
