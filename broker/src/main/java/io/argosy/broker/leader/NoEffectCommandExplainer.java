@@ -182,9 +182,9 @@ public final class NoEffectCommandExplainer {
         String kind = usesKafkaConsumers(group) ? "Kafka" : "pull or RocketMQ remoting";
         return Optional.of("consumer group " + group + " has " + kind + " consumers"
                 + (connected.isEmpty() ? " or has not read this queue since an offset reset" : "")
-                + ", so it could still receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
-                + ShellQuoting.quote(group) + ' ' + topic.name() + " --queue " + queueId + " --to-offset "
-                + (offset + 1) + "'");
+                + ", so it could still receive the message. To skip it and all earlier messages of its queue, run "
+                + ShellQuoting.inSentence("argosy group seek " + ShellQuoting.quote(group) + ' ' + topic.name()
+                        + " --queue " + queueId + " --to-offset " + (offset + 1)));
     }
 
     /** Returns why the consumers would ignore a start position set with {@code --from}, if they would. */

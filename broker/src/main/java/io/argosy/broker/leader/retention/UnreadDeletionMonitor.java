@@ -173,11 +173,11 @@ public final class UnreadDeletionMonitor {
         log.warn(
                 "messages were deleted that a group had not read group={} topic={} messages={}; if the"
                         + " group is still needed, start more of its consumers, raise raft.maxBytes or increase the"
-                        + " topic's retention; run 'argosy group describe {}' to see its lag",
+                        + " topic's retention; run {} to see its lag",
                 loss.group,
                 loss.topic.name(),
                 loss.messages,
-                ShellQuoting.quoteLastArgument(loss.group));
+                ShellQuoting.inSentence("argosy group describe " + ShellQuoting.quoteLastArgument(loss.group)));
     }
 
     private static void logWarning(TopicLoss loss) {

@@ -23,8 +23,9 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
                         group.isPresent()
                                 ? "a consumer group of another namespace has not read"
                                 : "no consumer group has read");
-        String consumers = shown.map(name -> "start more consumers of " + name + ", and run 'argosy group describe "
-                        + ShellQuoting.quoteLastArgument(name) + "' to see its lag")
+        String consumers = shown.map(name -> "start more consumers of " + name + ", and run "
+                        + ShellQuoting.inSentence("argosy group describe " + ShellQuoting.quoteLastArgument(name))
+                        + " to see its lag")
                 .orElse(group.isPresent() ? "ask an operator to run 'argosy cluster status'" : "start a consumer");
         boolean reserved = topic.reserveBytes() > 0;
         return limitBytes > 0

@@ -161,8 +161,9 @@ public record AccessPermission(Action action, Resource resource, String name, bo
     public String denialText(String user) {
         String shown = truncatedResourceText();
         return "user '" + user + "' lacks the permission to " + lowerCase(action) + " " + shown
-                + "; a superuser grants it with 'argosy acl grant " + user + " " + lowerCase(action) + " "
-                + ShellQuoting.quote(shown) + "'";
+                + "; a superuser grants it with "
+                + ShellQuoting.inSentence(
+                        "argosy acl grant " + user + " " + lowerCase(action) + " " + ShellQuoting.quote(shown));
     }
 
     /** Like {@link #resourceText}, for a name that has not been validated. */

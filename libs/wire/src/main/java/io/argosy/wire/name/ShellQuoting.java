@@ -22,6 +22,11 @@ public final class ShellQuoting {
         return QUOTABLE.matcher(text).matches() ? '"' + text + '"' : "'" + text.replace("'", "'\\''") + "'";
     }
 
+    /** Puts a command into single quotes for use in a sentence, unless its arguments contain single quotes. */
+    public static String inSentence(String command) {
+        return command.contains("'") ? command : "'" + command + "'";
+    }
+
     /** Quotes the last argument of a command, and puts {@code --} before a name that looks like an option. */
     public static String quoteLastArgument(String name) {
         return (name.startsWith("-") ? "-- " : "") + quote(name);

@@ -15,4 +15,11 @@ final class ShellQuotingTest {
         assertThat(ShellQuoting.quote("it's $HOME")).isEqualTo("'it'\\''s $HOME'");
         assertThat(ShellQuoting.quote("")).isEqualTo("\"\"");
     }
+
+    @Test
+    void commandInASentenceHasNoNestedQuotes() {
+        assertThat(ShellQuoting.inSentence("argosy group describe shop")).isEqualTo("'argosy group describe shop'");
+        assertThat(ShellQuoting.inSentence("argosy group describe " + ShellQuoting.quote("Shop$Orders")))
+                .isEqualTo("argosy group describe 'Shop$Orders'");
+    }
 }
