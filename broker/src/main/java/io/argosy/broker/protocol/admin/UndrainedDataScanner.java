@@ -131,7 +131,7 @@ final class UndrainedDataScanner {
         } else if (topic.pinned()) {
             response.addLeft(newUndrainedItem(Left.Kind.PINNED_TOPIC).setTopic(name));
         }
-        if (!ResourceNames.isDlqTopic(name) && !ResourceNames.isRetryTopic(name)) {
+        if (!ResourceNames.isInternalTopic(name)) {
             response.addTopics(
                     HeldTopic.newBuilder().setName(name).setMessages(messages).addAllReaders(done.keySet()));
         }

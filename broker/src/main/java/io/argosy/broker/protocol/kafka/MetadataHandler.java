@@ -74,7 +74,8 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                                 .orElse(KafkaError.NONE),
                         topic.name().orElse(null),
                         topic.uuid().orElse(NO_TOPIC_ID),
-                        topic.name().filter(MetadataHandler::isInternal).isPresent(),
+                        // Clients omit internal topics from listings and pattern subscriptions, but read them by name.
+                        topic.name().filter(ResourceNames::isInternalTopic).isPresent(),
                         partitions
                                 .computeIfAbsent(topic.host().orElse(cluster.own()), host -> partitions(host, countMax))
                                 .subList(0, topic.queueCount()),
@@ -110,11 +111,6 @@ record MetadataHandler(ClusterMetadataApi metadata, AuthorizedOperations operati
                 .mapToObj(index ->
                         new Metadata.ResponsePartition(error, index, leaderId(host), epoch, all, live, offline))
                 .toList();
-    }
-
-    /** Clients leave internal topics out of listings and pattern subscriptions, but read them by name. */
-    private static boolean isInternal(String topic) {
-        return ResourceNames.isDlqTopic(topic) || ResourceNames.isRetryTopic(topic);
     }
 
     private static int leaderId(Replicas host) {

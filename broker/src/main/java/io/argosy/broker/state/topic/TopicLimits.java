@@ -54,8 +54,7 @@ public final class TopicLimits {
     /** Validates the type and the non-default message policy of a topic, and returns an error message or empty. */
     public static Optional<String> validate(String name, TopicType type, int queueCount, MessagePolicy policy) {
         boolean priority = type == TopicType.PRIORITY;
-        if ((priority || policy.ttl().isPresent())
-                && (ResourceNames.isDlqTopic(name) || ResourceNames.isRetryTopic(name))) {
+        if ((priority || policy.ttl().isPresent()) && ResourceNames.isInternalTopic(name)) {
             return Optional.of("a dead-letter or retry topic cannot have priority levels or a time to live; use its"
                     + " retention to limit how long messages are kept");
         }

@@ -101,6 +101,11 @@ public final class ResourceNames {
                 && groupNameError(topic.substring(RETRY_PREFIX.length())).isEmpty();
     }
 
+    /** Returns whether the name is that of a consumer group's dead-letter or retry topic. */
+    public static boolean isInternalTopic(String topic) {
+        return isDlqTopic(topic) || isRetryTopic(topic);
+    }
+
     /**
      * Returns whether admin tools use this consumer group name to browse topics. A republished dead-letter message is
      * normally visible to only one consumer group, but these tools see it too.

@@ -65,9 +65,8 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             };
         }
 
-        /** Returns whether this is the dead-letter or retry topic of a consumer group. */
         boolean isInternal() {
-            return ResourceNames.isDlqTopic(topic.name()) || ResourceNames.isRetryTopic(topic.name());
+            return ResourceNames.isInternalTopic(topic.name());
         }
 
         String permission() {
