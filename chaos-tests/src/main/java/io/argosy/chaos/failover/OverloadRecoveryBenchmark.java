@@ -29,7 +29,8 @@ public final class OverloadRecoveryBenchmark implements Callable<Integer> {
     private static final int PRODUCERS = 32;
     private static final int BODY_BYTES = 32 << 10;
     private static final int SUSTAINABLE_SENDS_IN_FLIGHT = 96;
-    private static final int WARM_UP_SECONDS = 10;
+    private static final int WARM_UP_SENDS = 6000;
+    private static final int WARM_UP_SECONDS_MAX = 60;
     private static final int SUSTAINABLE_SECONDS = 6;
     private static final int OVERLOAD_FACTOR = 3;
     private static final int OVERLOAD_SECONDS = 20;
@@ -93,7 +94,12 @@ public final class OverloadRecoveryBenchmark implements Callable<Integer> {
             producers.add(factory.start(family, TOPIC, Ordering.NONE, false, ClientAdapter::asyncProducer));
         }
         secondStartNanos = System.nanoTime();
-        offer("warm-up", WARM_UP_SECONDS, Integer.MAX_VALUE, PRODUCERS);
+        int warmUpSends = 0;
+        // The compiler counts calls, so a slower client needs more time.
+        for (int second = 0; second < WARM_UP_SECONDS_MAX && warmUpSends < WARM_UP_SENDS; second++) {
+            warmUpSends +=
+                    offer("warm-up", 1, Integer.MAX_VALUE, PRODUCERS).get(0).acknowledged();
+        }
         pinToCores(cluster);
         secondStartNanos = System.nanoTime();
         offer("warm-up", 2, Integer.MAX_VALUE, SUSTAINABLE_SENDS_IN_FLIGHT);
