@@ -37,6 +37,9 @@ public final class ClientGrpcServiceFactory {
 
     private static final Logger log = LoggerFactory.getLogger(ClientGrpcServiceFactory.class);
 
+    private static final ThreadLocal<NetworkThreadBacklog> BACKLOGS =
+            ThreadLocal.withInitial(NetworkThreadBacklog::new);
+
     private final BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> headerAuthenticator;
     private final Supplier<Namespaces> namespaces;
     private final InstantSource clock;
@@ -125,7 +128,12 @@ public final class ClientGrpcServiceFactory {
             return;
         }
         if (call.connection().isGrpc()) {
-            EventLoops.runAfterCurrentInput(Context.current().wrap(() -> dispatch(call, callHandler, request)));
+            NetworkThreadBacklog backlog = BACKLOGS.get();
+            backlog.onRead(nanoClock.getAsLong());
+            EventLoops.runAfterCurrentInput(Context.current().wrap(() -> {
+                call.setBacklogWaitNanos(backlog.onDispatch(nanoClock.getAsLong()));
+                dispatch(call, callHandler, request);
+            }));
         } else {
             dispatch(call, callHandler, request); // The remoting protocol has no cancellations.
         }

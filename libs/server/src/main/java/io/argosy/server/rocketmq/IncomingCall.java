@@ -62,6 +62,7 @@ public final class IncomingCall implements RequestSizeListener {
     private final InstantSource clock;
     private ByteString request = ByteString.EMPTY;
     private String namespace = "";
+    private long backlogWaitNanos;
     /**
      * The action that cancels the time limit for receiving this call's request, or empty if no such limit was set. Used
      * only on the connection's thread.
@@ -138,6 +139,15 @@ public final class IncomingCall implements RequestSizeListener {
     /** Returns the client's deadline on this process's monotonic clock. */
     public long deadlineNanos() {
         return deadline.deadlineNanos();
+    }
+
+    /** Returns how long the request may have waited for an overloaded network thread before it reached its handler. */
+    public long backlogWaitNanos() {
+        return backlogWaitNanos;
+    }
+
+    void setBacklogWaitNanos(long nanos) {
+        backlogWaitNanos = nanos;
     }
 
     /**

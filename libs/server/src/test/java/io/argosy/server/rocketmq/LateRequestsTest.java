@@ -35,6 +35,7 @@ final class LateRequestsTest {
 
     private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
     private final AtomicInteger handledCalls = new AtomicInteger();
+    private final AtomicInteger callsFromBacklog = new AtomicInteger();
     private Server server;
     private Connection client;
 
@@ -44,6 +45,7 @@ final class LateRequestsTest {
                 limits,
                 call -> {
                     handledCalls.incrementAndGet();
+                    callsFromBacklog.addAndGet(Long.signum(call.backlogWaitNanos()));
                     call.reject(Code.OK, "done");
                 },
                 (call, headers) -> new ServerCall.Listener<ByteString>() {});
@@ -119,6 +121,20 @@ final class LateRequestsTest {
 
         assertThat(handledCalls).hasValue(2);
         assertThat(limits.loadShedding().droppedRequests()).isEqualTo(1);
+    }
+
+    @Test
+    void onlyCallsThatAreReadFromABacklogHaveWaited() throws Exception {
+        client.assertCallsAreAnswered();
+        assertThat(callsFromBacklog).hasValue(0);
+
+        // The client's buffer holds all these calls, so they arrive together.
+        for (int i = 1; i < NetworkThreadBacklog.BACKLOG_REQUESTS_MIN; i++) {
+            client.writeData(client.openStream("60S"), Connection.END_OF_STREAM, message(0));
+        }
+        client.assertCallsAreAnswered();
+
+        assertThat(callsFromBacklog).hasValue(NetworkThreadBacklog.BACKLOG_REQUESTS_MIN);
     }
 
     private static byte[] message(int bytes) {
