@@ -124,7 +124,7 @@ final class RoutedCall {
             return true;
         }
         sendPermit = router.sendLimiter(context.identity().user())
-                .tryAcquire(request().size(), call.backlogWaitNanos(), call.deadlineNanos(), arrivalNanos);
+                .tryAcquire(request().size(), call.deadlineNanos(), arrivalNanos);
         return sendPermit.isPresent();
     }
 

@@ -55,19 +55,11 @@ final class SendBacklogLimiter {
         }
     }
 
-    /**
-     * Admits a send, or returns empty if it must be rejected.
-     *
-     * @param waitedNanos how long the send has waited for a network thread, which the deadline does not reflect
-     */
-    synchronized Optional<Permit> tryAcquire(int sizeBytes, long waitedNanos, long deadlineNanos, long nowNanos) {
-        long remainingNanos = deadlineNanos - nowNanos - waitedNanos;
-        if (waitedNanos > Math.max(0, remainingNanos)) {
-            return Optional.empty();
-        }
+    /** Admits a send, or returns empty if it must be rejected. */
+    synchronized Optional<Permit> tryAcquire(int sizeBytes, long deadlineNanos, long nowNanos) {
         discardOldMeasurement(nowNanos);
         if (state == State.LIMITING
-                && costInFlight >= Math.max((double) BACKLOG_COST_MIN, costPerNano * remainingNanos / 2)) {
+                && costInFlight >= Math.max((double) BACKLOG_COST_MIN, costPerNano * (deadlineNanos - nowNanos) / 2)) {
             rejectedInInterval = true;
             return Optional.empty();
         }

@@ -40,14 +40,6 @@ final class SendBacklogLimiterTest {
     }
 
     @Test
-    void sendThatHasWaitedForOverHalfOfItsTimeoutIsRejected() {
-        assertThat(limiter.tryAcquire(1_024, TIMEOUT_NANOS / 2, TIMEOUT_NANOS, 0))
-                .isPresent();
-        assertThat(limiter.tryAcquire(1_024, TIMEOUT_NANOS / 2 + 1, TIMEOUT_NANOS, 0))
-                .isEmpty();
-    }
-
-    @Test
     void pauseUnderHeavyTrafficCausesNoRejection() {
         for (int pause = 0; pause < 3; pause++) {
             run(2, 5_000, 0);
@@ -90,7 +82,7 @@ final class SendBacklogLimiterTest {
         for (int tick = 0; tick < seconds * TICKS_PER_SECOND; tick++) {
             long deadlineNanos = nowNanos + TIMEOUT_NANOS;
             for (int i = 0; i < offeredPerSecond / TICKS_PER_SECOND; i++) {
-                limiter.tryAcquire(1_024, 0, deadlineNanos, nowNanos)
+                limiter.tryAcquire(1_024, deadlineNanos, nowNanos)
                         .ifPresentOrElse(permit -> inFlight.add(new Send(permit, deadlineNanos)), () -> rejected++);
             }
             nowNanos += TimeUnit.SECONDS.toNanos(1) / TICKS_PER_SECOND;

@@ -840,14 +840,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         });
         had.keySet().forEach(delivery -> delivery.mayHaveCrashedConsumer = true);
         if (!graceful && had.keySet().stream().noneMatch(delivery -> delivery.done == Done.NO)) {
-            countOnlyLostDelivery(reader);
+            countOnlyLostDelivery(now, reader);
         }
     }
 
     /** The broker cannot know whether a crashed consumer has received the only message that was leased to it. */
-    private void countOnlyLostDelivery(Reader crashed) {
+    private void countOnlyLostDelivery(long now, Reader crashed) {
         Group group = group(crashed.group);
-        List<DeliveryState> lost = group.lost.sentTo(crashed.name).stream()
+        List<DeliveryState> lost = group.lost.leasedTo(crashed.name, now - RESPONSE_DELAY_MILLIS_MAX).stream()
                 .map(group::deliveryState)
                 .filter(delivery -> delivery.done == Done.NO && !delivery.deadLettered)
                 .toList();

@@ -53,10 +53,11 @@ final class LostResponses {
                 : lost);
     }
 
-    /** Returns the IDs of the messages that were last sent to the consumer, and have not arrived. */
-    List<String> sentTo(String reader) {
+    /** Returns the IDs of the messages that have not reached the consumer, and whose leases last beyond the time. */
+    List<String> leasedTo(String reader, long millis) {
         return responsesByMessageId.entrySet().stream()
-                .filter(lost -> lost.getValue().consumerName.equals(reader))
+                .filter(lost ->
+                        lost.getValue().consumerName.equals(reader) && lost.getValue().leaseExpiryMillis > millis)
                 .map(Map.Entry::getKey)
                 .toList();
     }
