@@ -123,6 +123,9 @@ final class RoutedCall {
         if (!isSend()) {
             return true;
         }
+        if (call.isDelayedByBacklog()) {
+            return false;
+        }
         sendPermit = router.sendLimiter(context.identity().user())
                 .tryAcquire(request().size(), call.deadlineNanos(), arrivalNanos);
         return sendPermit.isPresent();

@@ -10,12 +10,14 @@ import java.util.function.LongSupplier;
 /**
  * The deadline of a client call.
  *
+ * @param timeoutNanos the time that remained when the server read the call's headers
  * @param deadlineNanos the client's deadline on this process's monotonic clock
  * @param responseDeadlineNanos the latest time, on the same clock, at which to send a response so that it arrives before the
  *     deadline
  * @param unlimited whether the client set no deadline, so gRPC will never end the call
  */
-record ClientCallDeadline(long deadlineNanos, long responseDeadlineNanos, boolean unlimited, LongSupplier nanoClock) {
+record ClientCallDeadline(
+        long timeoutNanos, long deadlineNanos, long responseDeadlineNanos, boolean unlimited, LongSupplier nanoClock) {
 
     /** The timeout for calls without a deadline. RocketMQ gRPC clients always set one. */
     private static final long DEFAULT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -34,7 +36,7 @@ record ClientCallDeadline(long deadlineNanos, long responseDeadlineNanos, boolea
         long leftNanos = deadline == null ? DEFAULT_TIMEOUT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
         long deadlineNanos = nanoClock.getAsLong() + leftNanos;
         long responseNanos = deadlineNanos - Math.max(RESPONSE_MARGIN_NANOS_MIN, leftNanos / RESPONSE_MARGIN_DIVISOR);
-        return new ClientCallDeadline(deadlineNanos, responseNanos, deadline == null, nanoClock);
+        return new ClientCallDeadline(leftNanos, deadlineNanos, responseNanos, deadline == null, nanoClock);
     }
 
     /**

@@ -141,9 +141,9 @@ public final class IncomingCall implements RequestSizeListener {
         return deadline.deadlineNanos();
     }
 
-    /** Returns how long the request may have waited for an overloaded network thread before it reached its handler. */
-    public long backlogWaitNanos() {
-        return backlogWaitNanos;
+    /** Returns whether the request may have waited for an overloaded network thread for over half of its timeout. */
+    public boolean isDelayedByBacklog() {
+        return backlogWaitNanos > Math.max(0, deadline.timeoutNanos() / 2);
     }
 
     void setBacklogWaitNanos(long nanos) {

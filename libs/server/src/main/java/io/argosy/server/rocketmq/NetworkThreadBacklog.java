@@ -1,5 +1,7 @@
 package io.argosy.server.rocketmq;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * Estimates how long gRPC requests have waited for a network thread (ADR 76). The thread works in passes: it reads all
  * its sockets, and then dispatches the requests. A request can thus have waited in its socket for the whole previous
@@ -7,35 +9,44 @@ package io.argosy.server.rocketmq;
  */
 final class NetworkThreadBacklog {
 
-    /** A pass with fewer requests is slow because of a pause or a cold JVM, which rejections do not cure. */
+    /** A pass with fewer requests is no backlog, even if a cold JVM makes it slow. */
     static final int BACKLOG_REQUESTS_MIN = 32;
+
+    /** Limits what one pause adds to the duration of a pass. */
+    static final long NANOS_PER_REQUEST_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     private int requestsInPass;
     private int undispatchedRequests;
-    private long passStartNanos;
+    private long passNanos;
     private long previousPassNanos;
-    private long previousPassEndNanos;
+    private long lastEventNanos;
 
     /** Records a request, for which {@link #onDispatch} must be called later. */
     void onRead(long nowNanos) {
         if (undispatchedRequests++ == 0) {
+            boolean wasIdle = nowNanos - lastEventNanos > passNanos / 2;
+            previousPassNanos = wasIdle || !hasBacklog() ? 0 : passNanos;
+            passNanos = 0;
             requestsInPass = 0;
-            passStartNanos = nowNanos;
-            boolean wasIdle = nowNanos - previousPassEndNanos > previousPassNanos / 2;
-            previousPassNanos = wasIdle ? 0 : previousPassNanos;
+            lastEventNanos = nowNanos;
         }
         requestsInPass++;
+        advanceTo(nowNanos);
     }
 
     /** Returns the longest time that the request may have waited, or 0 if the thread has no backlog. */
     long onDispatch(long nowNanos) {
-        boolean backlog = requestsInPass >= BACKLOG_REQUESTS_MIN;
-        long passNanos = backlog ? nowNanos - passStartNanos : 0;
-        long waitedNanos = backlog ? previousPassNanos + passNanos : 0;
-        if (--undispatchedRequests == 0) {
-            previousPassNanos = passNanos;
-            previousPassEndNanos = nowNanos;
-        }
-        return waitedNanos;
+        undispatchedRequests--;
+        advanceTo(nowNanos);
+        return hasBacklog() ? previousPassNanos + passNanos : 0;
+    }
+
+    private void advanceTo(long nowNanos) {
+        passNanos += Math.min(nowNanos - lastEventNanos, NANOS_PER_REQUEST_MAX);
+        lastEventNanos = nowNanos;
+    }
+
+    private boolean hasBacklog() {
+        return requestsInPass >= BACKLOG_REQUESTS_MIN;
     }
 }

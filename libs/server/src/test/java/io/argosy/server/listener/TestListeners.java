@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Starts client listeners on a free loopback port. */
@@ -47,8 +48,17 @@ public final class TestListeners {
     public static Server startMessaging(
             ClientLimits limits, Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry)
             throws IOException, GeneralSecurityException {
+        return startMessaging(limits, calls, telemetry, System::nanoTime);
+    }
+
+    public static Server startMessaging(
+            ClientLimits limits,
+            Consumer<IncomingCall> calls,
+            ServerCallHandler<ByteString, ByteString> telemetry,
+            LongSupplier nanoClock)
+            throws IOException, GeneralSecurityException {
         ClientGrpcServiceFactory services = new ClientGrpcServiceFactory(
-                headers -> HeaderAuthResult.OPEN, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
+                headers -> HeaderAuthResult.OPEN, () -> Namespaces.NONE, InstantSource.system(), nanoClock);
         return start(selfSignedTls(), limits, services.messagingService(calls, telemetry));
     }
 }

@@ -20,6 +20,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,8 @@ final class LateRequestsTest {
     private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
     private final AtomicInteger handledCalls = new AtomicInteger();
     private final AtomicInteger callsFromBacklog = new AtomicInteger();
+    private final AtomicLong clockAdvanceNanos = new AtomicLong();
+    private volatile long nanosPerClockRead;
     private Server server;
     private Connection client;
 
@@ -45,10 +48,11 @@ final class LateRequestsTest {
                 limits,
                 call -> {
                     handledCalls.incrementAndGet();
-                    callsFromBacklog.addAndGet(Long.signum(call.backlogWaitNanos()));
+                    callsFromBacklog.addAndGet(call.isDelayedByBacklog() ? 1 : 0);
                     call.reject(Code.OK, "done");
                 },
-                (call, headers) -> new ServerCall.Listener<ByteString>() {});
+                (call, headers) -> new ServerCall.Listener<ByteString>() {},
+                () -> System.nanoTime() + clockAdvanceNanos.addAndGet(nanosPerClockRead));
         client = new Connection(server.getPort());
     }
 
@@ -124,17 +128,19 @@ final class LateRequestsTest {
     }
 
     @Test
-    void onlyCallsThatAreReadFromABacklogHaveWaited() throws Exception {
+    void callIsDelayedOnlyIfABacklogHasTakenHalfOfItsTimeout() throws Exception {
+        nanosPerClockRead = NetworkThreadBacklog.NANOS_PER_REQUEST_MAX;
         client.assertCallsAreAnswered();
         assertThat(callsFromBacklog).hasValue(0);
 
-        // The client's buffer holds all these calls, so they arrive together.
+        // The client's buffer holds all these calls, so they arrive together. The pass takes 12.6 s, and only
+        // the last call has a timeout of 20 s.
         for (int i = 1; i < NetworkThreadBacklog.BACKLOG_REQUESTS_MIN; i++) {
             client.writeData(client.openStream("60S"), Connection.END_OF_STREAM, message(0));
         }
         client.assertCallsAreAnswered();
 
-        assertThat(callsFromBacklog).hasValue(NetworkThreadBacklog.BACKLOG_REQUESTS_MIN);
+        assertThat(callsFromBacklog).hasValue(1);
     }
 
     private static byte[] message(int bytes) {

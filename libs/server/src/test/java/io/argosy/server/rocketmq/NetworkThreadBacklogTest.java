@@ -1,6 +1,7 @@
 package io.argosy.server.rocketmq;
 
 import static io.argosy.server.rocketmq.NetworkThreadBacklog.BACKLOG_REQUESTS_MIN;
+import static io.argosy.server.rocketmq.NetworkThreadBacklog.NANOS_PER_REQUEST_MAX;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,15 @@ class NetworkThreadBacklogTest {
     }
 
     @Test
-    void pauseOfAnAlmostIdleThreadIsNoBacklog() {
+    void pauseDuringAPassAddsLittle() {
+        long pauseNanos = 10 * NANOS_PER_REQUEST_MAX;
+
+        assertThat(pass(BACKLOG_REQUESTS_MIN, 0, pauseNanos)).isEqualTo(NANOS_PER_REQUEST_MAX);
+        assertThat(pass(BACKLOG_REQUESTS_MIN, pauseNanos, pauseNanos)).isEqualTo(NANOS_PER_REQUEST_MAX);
+    }
+
+    @Test
+    void slowPassWithFewRequestsIsNoBacklog() {
         assertThat(pass(BACKLOG_REQUESTS_MIN - 1, 0, 5000)).isZero();
         assertThat(pass(BACKLOG_REQUESTS_MIN, 5000, 5010)).isEqualTo(10);
     }
