@@ -37,7 +37,7 @@ final class LateRequestsTest {
     private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
     private final AtomicInteger handledCalls = new AtomicInteger();
     private final AtomicInteger callsFromBacklog = new AtomicInteger();
-    private final AtomicLong clockAdvanceNanos = new AtomicLong();
+    private final AtomicLong clockNanos = new AtomicLong();
     private volatile long nanosPerClockRead;
     private Server server;
     private Connection client;
@@ -52,7 +52,7 @@ final class LateRequestsTest {
                     call.reject(Code.OK, "done");
                 },
                 (call, headers) -> new ServerCall.Listener<ByteString>() {},
-                () -> System.nanoTime() + clockAdvanceNanos.addAndGet(nanosPerClockRead));
+                () -> clockNanos.addAndGet(nanosPerClockRead));
         client = new Connection(server.getPort());
     }
 
