@@ -16,7 +16,8 @@ Without options, builds everything and runs the tests that every change must pas
   --long                 run the long run: the long tests and those that grow, with fresh seeds, one part per core
   --release              run the long run with its full counts, all test classes and all parts
   --part NAME[,NAME...]  with --long or --release, run only these parts (each for at most $part_minutes or $release_part_minutes minutes)
-  --list-parts           print the names of the parts; with --part NAME, print the test classes of that part
+  --list-parts           print the names of the parts; with --part NAME, print the test classes of that part,
+                         of which --long omits those that would only repeat the ordinary run
   --strict               fail if a test is skipped because this machine lacks a tool or a capability
   --no-setup             do not run scripts/setup-tests.sh; use the tools that are already there
   --no-build             test the build of the previous run
