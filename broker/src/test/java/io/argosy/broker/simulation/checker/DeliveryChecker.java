@@ -166,8 +166,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         /** Responses that have arrived at a consumer that is still paused. */
         int unprocessedResponses;
 
-        /** A consumer exited while it held this message, which may have caused the exit. */
-        boolean mayHaveCrashedConsumer;
+        /** A consumer exited while it held this message, or two of its deliveries were lost. */
+        boolean mayBeSuspect;
 
         /** The number of consumers that crashed while they held only this message. */
         int consumerCrashCount;
@@ -393,9 +393,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** A leader has sent messages, whose leases last for the given time. The response may never arrive. */
     void onResponseSent(long now, String name, Map<String, String> handles, long leaseMillis) {
-        handles.forEach((id, handle) -> group(reader(name).group)
-                .lost
-                .onSent(id, new LostResponses.Response(name, handle, now, now + leaseMillis)));
+        Group group = group(reader(name).group);
+        handles.forEach((id, handle) -> {
+            group.lost.onSent(id, new LostResponses.Response(name, handle, now, now + leaseMillis));
+            group.deliveryState(id).mayBeSuspect |= group.lost.wasLostTwice(id);
+        });
     }
 
     void allowDeliveryDelayUntil(long untilMillis) {
@@ -831,14 +833,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 delivery.consumerCrashCount++;
             }
             // The attempt may count for a message that was already a suspect, because suspects are isolated.
-            if (alone
-                    || delivery.mayHaveCrashedConsumer
-                    || graceful
-                    || hold.expiryMillis < now + RESPONSE_DELAY_MILLIS_MAX) {
+            if (alone || delivery.mayBeSuspect || graceful || hold.expiryMillis < now + RESPONSE_DELAY_MILLIS_MAX) {
                 delivery.failureCount++;
             }
         });
-        had.keySet().forEach(delivery -> delivery.mayHaveCrashedConsumer = true);
+        had.keySet().forEach(delivery -> delivery.mayBeSuspect = true);
         if (!graceful && had.keySet().stream().noneMatch(delivery -> delivery.done == Done.NO)) {
             countOnlyLostDelivery(now, reader);
         }

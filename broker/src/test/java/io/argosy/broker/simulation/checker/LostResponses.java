@@ -27,8 +27,14 @@ final class LostResponses {
     /** By message: the deliveries that may have ended without a reply from the consumer. */
     private final Map<String, Integer> deliveryCounts = new HashMap<>();
 
+    /** By message: the deliveries that had not arrived when the message was delivered again. */
+    private final Map<String, Integer> lostDeliveryCounts = new HashMap<>();
+
     void onSent(String id, Response response) {
-        responsesByMessageId.put(id, response);
+        Response lost = responsesByMessageId.put(id, response);
+        if (lost != null && !lost.receiptHandle.equals(response.receiptHandle)) {
+            lostDeliveryCounts.merge(id, 1, Integer::sum);
+        }
         countPossibleDelivery(id);
     }
 
@@ -60,6 +66,11 @@ final class LostResponses {
                         lost.getValue().consumerName.equals(reader) && lost.getValue().leaseExpiryMillis > millis)
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** Two lost deliveries make the broker suspect a message of crashing consumers. */
+    boolean wasLostTwice(String id) {
+        return lostDeliveryCounts.getOrDefault(id, 0) >= 2;
     }
 
     Optional<Response> responseOf(String id) {

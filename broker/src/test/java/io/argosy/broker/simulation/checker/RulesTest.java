@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each rule cites the documentation, and the checker detects a history that violates it. */
 class RulesTest {
@@ -347,6 +348,29 @@ class RulesTest {
         assertThat(deadLetterAfterLostResponse(Map.of("m1", "h1", "m2", "h2"), false)
                         .rule())
                 .isEqualTo(Rule.MAX_ATTEMPTS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void crashWithSeveralMessagesMayCountOnlyAfterTwoLostDeliveries(int lostDeliveries) {
+        HistoryChecker checker = checker();
+        sendAndStore(checker, "m1", "", 0);
+        sendAndStore(checker, "m2", "", 1);
+        startConsumer(checker, "C1");
+        checker.onConsumeFailed("C1", "m1");
+        for (int i = 0; i < lostDeliveries; i++) {
+            checker.onResponseSent("C1", Map.of("m1", "lost" + i), 60_000);
+        }
+        Map<String, String> handles = Map.of("m1", "h1", "m2", "h2");
+        checker.onResponseSent("C1", handles, 60_000);
+        handles.keySet().forEach(id -> checker.onMessageArrived("C1", id));
+        checker.onDelivered("C1", 1_000, handles, 60_000);
+        checker.onConsumerEnded("C1", false);
+
+        RuleViolation broken =
+                catchThrowableOfType(RuleViolation.class, () -> checker.onDeadLettered("g", "m1", false));
+
+        assertThat(broken == null).isEqualTo(lostDeliveries == 2);
     }
 
     /** The consumer ends before the response arrives, and m1 is dead-lettered after one of its two attempts. */

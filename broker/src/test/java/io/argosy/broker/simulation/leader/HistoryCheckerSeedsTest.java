@@ -55,7 +55,8 @@ class HistoryCheckerSeedsTest {
         880_011_116,
         880_016_742,
         157_853_970,
-        157_854_552
+        157_854_552,
+        154_965_896
     };
 
     /** The ordinary run takes one seed per scenario: the last, because seeds below 40 send no batches. */
