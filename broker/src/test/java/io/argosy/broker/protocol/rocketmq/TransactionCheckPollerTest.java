@@ -15,11 +15,11 @@ import io.argosy.proto.v2.TelemetryCommand;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -32,26 +32,21 @@ class TransactionCheckPollerTest {
     private static final int CHECK_COUNT = 20_000;
     private static final int CHECKS_PER_POLL = 1000;
 
-    /** Has many checks, and removes those that were delivered. */
+    /** Has many checks, and offers each until a replica reports its delivery, as the leader does. */
     private static final class Source implements TransactionCheckSource {
 
-        final Queue<Long> pendingTickets = new ConcurrentLinkedQueue<>();
         final Set<Long> checkedIds = ConcurrentHashMap.newKeySet();
-
-        Source() {
-            for (long number = 1; number <= CHECK_COUNT; number++) {
-                pendingTickets.add(number);
-            }
-        }
+        final AtomicBoolean losesNextResponse = new AtomicBoolean();
 
         @Override
         public void nextChecks(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
             checkedIds.addAll(report.getAskedList());
             List<ProducerQuestion> next = new ArrayList<>();
-            while (report.getProducerTopicsList().contains("known")
-                    && next.size() < CHECKS_PER_POLL
-                    && !pendingTickets.isEmpty()) {
-                long number = pendingTickets.remove();
+            long[] due = LongStream.rangeClosed(1, CHECK_COUNT)
+                    .filter(number -> !checkedIds.contains(number))
+                    .limit(report.getProducerTopicsList().contains("known") ? CHECKS_PER_POLL : 0)
+                    .toArray();
+            for (long number : due) {
                 next.add(ProducerQuestion.newBuilder()
                         .setNumber(number)
                         .setTopic("known")
@@ -62,7 +57,9 @@ class TransactionCheckPollerTest {
                                 .toByteString())
                         .build());
             }
-            callback.accept(next);
+            if (!losesNextResponse.getAndSet(false)) {
+                callback.accept(next);
+            }
         }
     }
 
@@ -94,6 +91,8 @@ class TransactionCheckPollerTest {
                 new SingleReplicaClient(group.replica(replica).clientServer.port(), "producer");
         try {
             Source source = new Source();
+            // On a busy machine, a follower's poll can time out.
+            source.losesNextResponse.set(replica != 1);
             group.replica(1).clientServer.transactionCheckDispatcher().setCheckSource(source);
             group.elect(1);
             Producer producer = connectProducer(client);
