@@ -1,6 +1,7 @@
 package io.argosy.admin.format;
 
 import com.google.errorprone.annotations.FormatMethod;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -65,15 +66,8 @@ public final class TextFormatting {
         boolean dash = false;
         for (String name : names) {
             dash |= name.startsWith("-");
-            words.append(' ').append(shellQuote(name));
+            words.append(' ').append(ShellQuoting.quote(name));
         }
         return dash ? "--" + words : words.substring(1);
-    }
-
-    private static String shellQuote(String word) {
-        if (!word.matches("[\\w%.|-]+")) {
-            return "'" + word.replace("'", "'\\''") + "'";
-        }
-        return word.indexOf('|') < 0 ? word : '"' + word + '"';
     }
 }
