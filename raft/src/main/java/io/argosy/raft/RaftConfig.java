@@ -79,7 +79,7 @@ public record RaftConfig(
     /**
      * Memory, batch and rate limits.
      *
-     * @param batchBytesMax the maximum size of an append to the disk or to a peer; 1 MiB by default
+     * @param batchBytesMax the maximum size of an append to the disk or to a peer; 2 MiB by default
      * @param inflightBytesMax the maximum bytes in flight to one peer; 8 MiB by default
      * @param uncommittedBytesMax the uncommitted bytes above which proposals are rejected as busy; 256 MiB by default
      * @param tailCacheBytes the size of the cache that keeps the newest entries for about a second, for followers and
@@ -96,7 +96,7 @@ public record RaftConfig(
             int readerThreads,
             long catchupBytesPerSecond) {
         public static final ReplicationLimits DEFAULT =
-                new ReplicationLimits(1 << 20, 8 << 20, 256L << 20, 32L << 20, 2, 100L << 20);
+                new ReplicationLimits(2 << 20, 8 << 20, 256L << 20, 32L << 20, 2, 100L << 20);
     }
 
     /**

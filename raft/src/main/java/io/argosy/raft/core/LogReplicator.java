@@ -26,6 +26,9 @@ import java.util.stream.Stream;
  */
 final class LogReplicator {
 
+    /** A peer with this much in flight would queue a further append behind its fsync. */
+    static final int BUSY_INFLIGHT_BYTES = 256 << 10;
+
     private final RaftCoreConfig config;
     private final RaftLogView log;
     private final RaftOutbox outbox;
@@ -37,6 +40,7 @@ final class LogReplicator {
 
     private List<LogRead> logReads = new ArrayList<>();
     private boolean appendSendScheduled;
+    private boolean hasDeferredEntries;
 
     // The most recently built batch of entries. It is cached because all up-to-date peers are sent the same batch.
     private List<LogEntry> cachedBatch = List.of();
@@ -162,6 +166,7 @@ final class LogReplicator {
     void onStreamBroken(PeerProgress peer, long nowNanos) {
         peer.streamOpen = false;
         peer.becomeProbe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
+        appendSendScheduled |= hasDeferredEntries; // A commit may now need the peer whose entries wait.
     }
 
     /** Schedules {@link #sendAppends}, because there are new entries or a peer can take more requests. */
@@ -204,6 +209,7 @@ final class LogReplicator {
         peer.matchConfirmed = true;
         if (index > peer.matchIndex) {
             peer.matchIndex = index;
+            peer.matchedAtNanos = nowNanos;
         }
         if (peer.nextIndex <= peer.matchIndex) {
             peer.nextIndex = peer.matchIndex + 1;
@@ -286,6 +292,7 @@ final class LogReplicator {
     /** Builds the append requests for all peers. Called at the end of an event loop iteration. */
     void sendAppends(long term, long commitIndex, long nowNanos) {
         appendSendScheduled = false;
+        hasDeferredEntries = false;
         for (PeerProgress peer : peers) {
             if (peer.streamOpen && !peer.diskReadFailed) {
                 sendAppends(peer, term, commitIndex, nowNanos);
@@ -316,7 +323,7 @@ final class LogReplicator {
                 return;
             }
         }
-        while (canSend(peer)) {
+        while (canSend(peer) && !collectsEntries(peer, nowNanos)) {
             if (peer.nextIndex < log.firstIndex()) {
                 enterSnapshotState(peer);
                 sendAppends(peer, term, commitIndex, nowNanos);
@@ -340,6 +347,42 @@ final class LogReplicator {
                         && peer.inflight.hasCapacity(config.inflightBytesMax());
             case SNAPSHOT -> false;
         };
+    }
+
+    /**
+     * Returns whether the peer's unsent entries wait, so that they share an append and an fsync with later ones. They wait
+     * only if the peer is busy or a commit does not need it, and only until the append interval ends (ADR 85).
+     */
+    private boolean collectsEntries(PeerProgress peer, long nowNanos) {
+        if (peer.state != ReplicationState.REPLICATE || peer.nextIndex < log.firstCachedIndex()) {
+            return false;
+        }
+        boolean deferred = nowNanos - peer.entriesSentAtNanos < config.appendIntervalNanos()
+                && (peer.inflight.bytes() >= BUSY_INFLIGHT_BYTES || !isInFastestQuorum(peer))
+                && !fillsAppend(peer.nextIndex);
+        hasDeferredEntries |= deferred;
+        return deferred;
+    }
+
+    private boolean fillsAppend(long fromIndex) {
+        List<LogEntry> batch = batchStartingAt(fromIndex);
+        return fromIndex + batch.size() <= log.lastIndex();
+    }
+
+    /** Returns whether the peer is one of the voters that are furthest ahead and form a majority with this leader. */
+    private boolean isInFastestQuorum(PeerProgress peer) {
+        int ahead = selfIsVoter ? 1 : 0;
+        for (PeerProgress other : peers) {
+            if (other.voter && other.state == ReplicationState.REPLICATE && other.isAheadOf(peer)) {
+                ahead++;
+            }
+        }
+        return ahead < quorum.majority();
+    }
+
+    /** Returns whether entries wait for the end of {@link RaftCoreConfig#appendIntervalNanos}. */
+    boolean hasDeferredEntries() {
+        return hasDeferredEntries;
     }
 
     private void enterSnapshotState(PeerProgress peer) {
@@ -405,6 +448,7 @@ final class LogReplicator {
         }
         peer.nextIndex += entries.size();
         peer.inflight.add(peer.nextIndex - 1, sizeBytes);
+        peer.entriesSentAtNanos = nowNanos;
     }
 
     private void send(PeerProgress peer, long term, long commitIndex, long prev, List<LogEntry> entries) {

@@ -40,7 +40,12 @@ final class PeerProgress {
     /** The highest index that matches the leader's log and is durable on the peer; {@code matchIndex < nextIndex}. */
     long matchIndex;
 
+    /** When {@link #matchIndex} last rose. */
+    long matchedAtNanos;
+
     long nextIndex = 1;
+    /** When the leader last sent entries in state REPLICATE. */
+    long entriesSentAtNanos;
     /**
      * Whether the peer has accepted an append on the current stream. This decides what it means if the peer rejects an
      * index that it acknowledged earlier. While this is false, the peer has lost entries (R36). Once it is true, the
@@ -88,6 +93,13 @@ final class PeerProgress {
 
     boolean hasReportedLogRange() {
         return logCompleteFromIndex != Long.MAX_VALUE;
+    }
+
+    /** Returns whether this peer has acknowledged more entries than the other, or the same entries earlier. */
+    boolean isAheadOf(PeerProgress other) {
+        return matchIndex == other.matchIndex
+                ? matchedAtNanos - other.matchedAtNanos < 0
+                : matchIndex > other.matchIndex;
     }
 
     void recordResponse(long nowNanos) {

@@ -222,7 +222,7 @@ public final class RaftCore {
             return Long.MAX_VALUE;
         }
         return switch (role) {
-            case LEADER -> transfer.isPresent() ? 0 : heartbeatDueNanos - nowNanos;
+            case LEADER -> transfer.isPresent() || replicator.hasDeferredEntries() ? 0 : heartbeatDueNanos - nowNanos;
             case FOLLOWER -> electionDeadlineNanos - nowNanos;
             case PRE_CANDIDATE, CANDIDATE -> 0;
         };
@@ -1675,6 +1675,9 @@ public final class RaftCore {
             replicator.retryAppends(nowNanos);
             transfer.ifPresent(LeadershipTransfer::allowResend);
             sendTimeoutNow();
+        }
+        if (replicator.hasDeferredEntries()) {
+            replicator.scheduleAppendSend();
         }
         catchUp.tick(log.lastIndex(), nowNanos);
         replicator.dropRemovedPeers(nowNanos);

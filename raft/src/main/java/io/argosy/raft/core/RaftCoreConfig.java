@@ -16,6 +16,8 @@ import java.util.UUID;
  * @param inflightBytesMax the maximum bytes in flight to one peer
  * @param uncommittedBytesMax the maximum total size of the uncommitted entries
  * @param tailCacheBytesMax the maximum total size of the newest committed entries that are kept in memory for followers
+ * @param appendIntervalNanos the minimum time between appends that are not full, for a peer that is busy or is not needed
+ *     for a commit
  */
 public record RaftCoreConfig(
         ReplicaId self,
@@ -26,4 +28,30 @@ public record RaftCoreConfig(
         int batchBytesMax,
         int inflightBytesMax,
         long uncommittedBytesMax,
-        long tailCacheBytesMax) {}
+        long tailCacheBytesMax,
+        long appendIntervalNanos) {
+
+    /** Creates settings with which every peer is sent every entry at once. */
+    public RaftCoreConfig(
+            ReplicaId self,
+            UUID storeUuid,
+            long heartbeatNanos,
+            long electionMinNanos,
+            long electionMaxNanos,
+            int batchBytesMax,
+            int inflightBytesMax,
+            long uncommittedBytesMax,
+            long tailCacheBytesMax) {
+        this(
+                self,
+                storeUuid,
+                heartbeatNanos,
+                electionMinNanos,
+                electionMaxNanos,
+                batchBytesMax,
+                inflightBytesMax,
+                uncommittedBytesMax,
+                tailCacheBytesMax,
+                0);
+    }
+}

@@ -83,6 +83,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private static final int INPUTS_PER_STEP_MAX = 4096;
     private static final int MESSAGE_OVERHEAD_BYTES = 64;
     private static final long FSYNC_POLL_MILLIS = 100;
+    private static final long APPEND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final RaftConfig config;
     private final ReplicaId self;
@@ -239,7 +240,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                         limits.uncommittedBytesMax(),
                         // RaftCore needs to keep only a few entries in memory, because LogTailCache holds the same
                         // entries and also older ones.
-                        Math.min(limits.tailCacheBytes(), limits.inflightBytesMax())),
+                        Math.min(limits.tailCacheBytes(), limits.inflightBytesMax()),
+                        APPEND_INTERVAL_NANOS),
                 restored,
                 environment.random(),
                 now);

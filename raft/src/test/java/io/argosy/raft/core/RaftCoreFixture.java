@@ -99,7 +99,11 @@ final class RaftCoreFixture {
 
     /** Leader of three in term 1: entry 1 is the membership, entry 2 its no-op; streams open, nothing answered yet. */
     static RaftCoreFixture leaderOfThree() {
-        RaftCoreFixture node = of(ONE, 3, 0, 0);
+        return leaderOfThree(config(ONE));
+    }
+
+    private static RaftCoreFixture leaderOfThree(RaftCoreConfig config) {
+        RaftCoreFixture node = new RaftCoreFixture(config, restoredState(3, 0, 0));
         node.core.onPeerStreamOpened(TWO, 12);
         node.core.onPeerStreamOpened(THREE, 13);
         node.elect(TWO);
@@ -108,7 +112,11 @@ final class RaftCoreFixture {
 
     /** As {@link #leaderOfThree}, with the no-op durable and committed everywhere. */
     static RaftCoreFixture establishedLeader() {
-        RaftCoreFixture node = leaderOfThree();
+        return establishedLeader(config(ONE));
+    }
+
+    static RaftCoreFixture establishedLeader(RaftCoreConfig config) {
+        RaftCoreFixture node = leaderOfThree(config);
         node.runUntilIdle();
         node.ackLastEntry(TWO);
         node.ackLastEntry(THREE);

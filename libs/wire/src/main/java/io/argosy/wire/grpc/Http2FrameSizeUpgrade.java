@@ -59,19 +59,34 @@ public final class Http2FrameSizeUpgrade {
      * a gRPC call. May be called on any thread, and more than once.
      */
     public void enable() {
+        enable(FRAME_BYTES);
+    }
+
+    /** Like {@link #enable()}, with larger socket reads, which need more than {@link #PARTIAL_FRAME_MEMORY_BYTES_MAX}. */
+    public void enableForPeer() {
+        enable(2 * FRAME_BYTES);
+    }
+
+    private void enable(int readBytesMax) {
         channel.eventLoop().execute(() -> {
-            ChannelHandlerContext context = channel.pipeline().context(http2);
-            if (enabled || context == null) {
-                return;
+            if (!enabled) {
+                enabled = true;
+                readSizeCalculator = newReadSizeCalculator(readBytesMax);
+                announceLargeFrames(channel, http2);
             }
-            enabled = true;
-            readSizeCalculator = newReadSizeCalculator(FRAME_BYTES);
+        });
+    }
+
+    /** Must be called on the connection's thread. Does nothing if the connection has closed. */
+    static void announceLargeFrames(Channel channel, Http2ConnectionHandler http2) {
+        ChannelHandlerContext context = channel.pipeline().context(http2);
+        if (context != null) {
             http2.setCumulator(new AdaptiveCumulator(ZERO_COPY_READ_BYTES_MIN));
             // gRPC has no option for the frame size, but HTTP/2 allows a further SETTINGS frame at any time.
             var unused = http2.encoder()
                     .writeSettings(context, new Http2Settings().maxFrameSize(FRAME_BYTES), context.newPromise());
             context.flush();
-        });
+        }
     }
 
     private static AdaptiveCalculator newReadSizeCalculator(int bytesMax) {

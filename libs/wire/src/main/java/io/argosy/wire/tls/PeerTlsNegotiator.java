@@ -69,7 +69,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
      */
     static void markAuthenticated(Attributes attributes) {
         guardOf(attributes).markAuthenticated();
-        Objects.requireNonNull(attributes.get(FRAME_SIZE_UPGRADE_KEY)).enable();
+        Objects.requireNonNull(attributes.get(FRAME_SIZE_UPGRADE_KEY)).enableForPeer();
     }
 
     private static ConnectionGuard guardOf(Attributes attributes) {
