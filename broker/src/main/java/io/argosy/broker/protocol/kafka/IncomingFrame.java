@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.kafka;
 
 import io.argosy.server.listener.ByteBudget;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,10 @@ final class IncomingFrame {
     final MemoryShares memory;
     private final long startNanos;
     private final int size;
-    private final int keptBytes;
+    /** The length of the frame in the array that {@link #read} returns. */
+    final int keptBytes;
+
+    private final Optional<FrameBufferPool> pool;
     private final ByteBudget budget;
     private Optional<ByteBudget.PendingReservation> waiting = Optional.empty();
     private volatile boolean reserved;
@@ -28,7 +32,14 @@ final class IncomingFrame {
     private long waitStartNanos;
     private long memoryWaitNanos;
 
-    IncomingFrame(KafkaHandlerTable.Entry<?, ?> entry, int size, MemoryShares memory, long startNanos) {
+    /** @param pool empty for an array of the exact size */
+    IncomingFrame(
+            KafkaHandlerTable.Entry<?, ?> entry,
+            int size,
+            Optional<FrameBufferPool> pool,
+            MemoryShares memory,
+            long startNanos) {
+        this.pool = pool;
         this.entry = entry;
         this.size = size;
         this.truncated = size > KafkaConnection.FRAME_BYTES_MAX;
@@ -83,7 +94,7 @@ final class IncomingFrame {
             memoryWaitNanos = nowNanos - waitStartNanos;
         }
         if (bytes == null) {
-            bytes = new byte[keptBytes];
+            bytes = pool.isPresent() ? pool.get().take(keptBytes) : new byte[keptBytes];
         }
         int count = Math.min(input.readableBytes(), size - filled);
         int position = Math.min(filled, keptBytes);
@@ -91,6 +102,12 @@ final class IncomingFrame {
         input.readBytes(bytes, position, kept).skipBytes(count - kept);
         filled += count;
         return filled == size ? bytes : null;
+    }
+
+    /** Returns the action that recycles the complete frame. It must run at most once. */
+    Runnable recycler() {
+        byte[] array = Objects.requireNonNull(bytes);
+        return pool.<Runnable>map(owner -> () -> owner.recycle(array)).orElse(() -> {});
     }
 
     int reservationBytes() {

@@ -43,6 +43,10 @@ final class KafkaCall<R> {
     final KafkaApi<?, R> api;
     final KafkaConnection owner;
     final long memoryWaitNanos;
+
+    /** A handler may run this once, after its last read of the request's records. */
+    final Runnable recycleFrame;
+
     private final KafkaProtocol protocol;
     private final int version;
     private final int correlationId;
@@ -85,6 +89,7 @@ final class KafkaCall<R> {
         this.clientId = request.clientId();
         this.memory = frame.memory;
         this.memoryWaitNanos = frame.memoryWaitNanos();
+        this.recycleFrame = frame.recycler();
         this.releaseRequest = releaseRequest;
         this.startNanos = protocol.timers.nanoTime();
         String address = owner.client.address();

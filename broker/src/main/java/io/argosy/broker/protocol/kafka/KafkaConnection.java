@@ -19,6 +19,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -332,7 +333,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             if (entry.api() == Produce.API && size > LargeProduceRequest.PART_BYTES_MAX) {
                 largeRequest = new LargeProduceRequest(entry, size, memory);
             } else {
-                incoming = new IncomingFrame(entry, size, memory, protocol.timers.nanoTime());
+                Optional<FrameBufferPool> pool =
+                        entry.api() == Produce.API ? Optional.of(protocol.frameBuffers) : Optional.empty();
+                incoming = new IncomingFrame(entry, size, pool, memory, protocol.timers.nanoTime());
             }
         }
     }
@@ -360,19 +363,19 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
                         || produceThrottle.admitsRequest(quota, input.getInt(input.readerIndex()), this::wake));
     }
 
-    private <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] bytes, boolean truncated) {
+    private <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, IncomingFrame frame, byte[] bytes) {
         if (largeRequest != null) {
             return largeRequest.decode(api, bytes);
         }
         if (!login.expectsRawToken()) {
-            return RequestDecoder.decode(api, bytes, truncated);
+            return RequestDecoder.decode(api, ByteBuffer.wrap(bytes, 0, frame.keptBytes), frame.truncated);
         }
         Q token = api.requestClass.cast(new SaslAuthenticate.Request(ByteString.copyFrom(bytes)));
         return new RequestDecoder.Decoded<>(0, 0, "", token, bytes.length, false, Optional.empty());
     }
 
     private <Q, R> boolean tryStart(KafkaHandlerTable.Entry<Q, R> entry, IncomingFrame frame, byte[] bytes) {
-        RequestDecoder.Decoded<Q> request = decode(entry.api(), bytes, frame.truncated);
+        RequestDecoder.Decoded<Q> request = decode(entry.api(), frame, bytes);
         // A request without records can wait for minutes, so it must not hold the memory that sends need.
         boolean keepsFrame = request.viewsFrame();
         ByteBudget budget = keepsFrame ? frame.memory.requests() : frame.memory.sessions();

@@ -30,6 +30,7 @@ final class KafkaProtocol implements NonGrpcProtocol {
     final MonotonicScheduler timers;
     final Duration drainTimeout;
     final KafkaRequestReporter reporter;
+    final FrameBufferPool frameBuffers = new FrameBufferPool();
     private final Supplier<Optional<String>> clusterRejection;
     private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean checkScheduled = new AtomicBoolean();

@@ -118,7 +118,8 @@ final class LargeProduceRequest {
     }
 
     private IncomingFrame frame(int size, KafkaHandler<Produce.Request, Produce.Response> action, long nowNanos) {
-        return new IncomingFrame(new KafkaHandlerTable.Entry<>(Produce.API, action), size, memory, nowNanos);
+        return new IncomingFrame(
+                new KafkaHandlerTable.Entry<>(Produce.API, action), size, Optional.empty(), memory, nowNanos);
     }
 
     /** Returns the size of the batch that follows, or -1. An element that is incomplete can be read again. */

@@ -303,6 +303,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
         }
 
         private void endPublishing() {
+            call.recycleFrame.run();
             releaseRequest.run();
             startTimeout();
             finishOne();
@@ -368,6 +369,7 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
         /** One batch and its result. A result that arrives after the timeout is ignored. */
         private final class Partition implements Completion<Result> {
             private final QueueName queue;
+            /** Invalid once publishing has ended. */
             private final ByteBuffer bytes;
 
             /** Not validated; null if the batch is truncated. */
@@ -384,7 +386,8 @@ final class ProduceHandler implements KafkaHandler<Produce.Request, Produce.Resp
             Partition(QueueName queue, ByteBuffer bytes) {
                 this.queue = queue;
                 this.bytes = bytes;
-                this.header = RecordBatch.isComplete(bytes) ? RecordBatch.of(bytes) : null;
+                this.header =
+                        RecordBatch.isComplete(bytes) ? RecordBatch.of(bytes).copyOfHeader() : null;
                 this.restartsSequence =
                         header != null && header.isIdempotent() && gaps.onArrival(sender(), queue, header);
             }

@@ -84,6 +84,11 @@ public final class RecordBatch {
         return new RecordBatch(bytes, true);
     }
 
+    /** Returns a batch that outlives this one's buffer, and supports only the methods that read the header. */
+    public RecordBatch copyOfHeader() {
+        return new RecordBatch(ByteBuffer.allocate(HEADER_BYTES).put(0, bytes, 0, HEADER_BYTES), markedKeyless);
+    }
+
     public boolean mayHaveKeys() {
         return !markedKeyless;
     }

@@ -44,7 +44,7 @@ abstract class ProduceFixture {
     final Queue<Runnable> validatorTasks = new ArrayDeque<>();
     Optional<BrokerError> pinError = Optional.empty();
     private final List<Client> clients = new ArrayList<>();
-    private KafkaProtocol protocol;
+    KafkaProtocol protocol;
 
     @BeforeEach
     void start() {
