@@ -29,6 +29,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -178,6 +179,33 @@ final class KafkaFetchTest {
             assertThat(partitions(client.call(fetch("old", id, from(0, 2), from(1, 2), from(2, 2), from(3, 2)), 17)))
                     .map(each -> ((MemoryRecords) each.records()).buffer())
                     .isEqualTo(expected);
+        }
+    }
+
+    /** The producer's requests reuse their buffers, and the consumer's later fetches are read ahead. */
+    @Test
+    void largeBacklogComesBackIntactAlsoAfterASeek() throws Exception {
+        createTopic(cluster.broker(1), "backlog");
+        Random random = new Random(1);
+        List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
+        for (int i = 0; i < 200; i++) {
+            byte[] value = new byte[70_000 + random.nextInt(60_000)];
+            random.nextBytes(value);
+            records.add(new ProducerRecord<>("backlog", i % 2, null, value));
+        }
+        produce("none", records);
+
+        try (var consumer = newConsumer("backlog")) {
+            var received = poll(consumer, records.size());
+            consumer.seek(new TopicPartition("backlog", 1), 10);
+            received.addAll(poll(consumer, 90));
+
+            assertThat(received)
+                    .hasSize(290)
+                    .allMatch(record -> Arrays.equals(
+                            record.value(),
+                            records.get(2 * (int) record.offset() + record.partition())
+                                    .value()));
         }
     }
 

@@ -56,6 +56,31 @@ public interface RecordReader {
          * @return false if there is no memory for them
          */
         boolean add(int position, List<FetchedRecordBatch> batches, int sizeBytes);
+
+        /** Returns empty if this request must neither use nor start a read-ahead. */
+        default Optional<ReadAheadSink> readAhead() {
+            return Optional.empty();
+        }
+    }
+
+    /** Stores the batches that are read for a session's next response while the client processes the last one. */
+    interface ReadAheadSink {
+
+        /** Returns how many more bytes the broker can spare for reading ahead. It can be called after the response. */
+        long spareBytes();
+
+        /** Copies a queue's batches, unless there is no memory for them. It can be called after the response. */
+        Optional<CopiedBatches> copy(List<FetchedRecordBatch> batches, int sizeBytes);
+
+        /** Like {@link Sink#add}, for a copy that a sink of the same session has made. The caller still releases it. */
+        boolean add(int position, CopiedBatches copy);
+    }
+
+    /** Batches in the memory for responses. */
+    interface CopiedBatches {
+
+        /** Must be called exactly once. */
+        void release();
     }
 
     /**

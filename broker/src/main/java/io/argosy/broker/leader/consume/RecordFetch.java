@@ -10,15 +10,11 @@ import io.argosy.broker.api.ReadLimits;
 import io.argosy.broker.api.RecordReader;
 import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
+import io.argosy.broker.leader.consume.QueueBatches.Selection;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
-import io.argosy.broker.state.command.PublishRecords;
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
-import io.argosy.broker.state.queue.FetchedRecordBatch;
-import io.argosy.broker.state.queue.MessageEntry;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.LogEntry;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -40,7 +36,6 @@ final class RecordFetch {
     /** Bounds the work of a response whose size does not: reads from disk, and reads of a batch that is too large. */
     static final int COSTLY_READS_MAX = 64;
 
-    private static final int RANGES_PER_QUEUE_MAX = 4096;
     private static final int UNKNOWN = -1;
 
     private enum Confirmation {
@@ -60,8 +55,16 @@ final class RecordFetch {
         /** The total size of the queue's messages below the requested offset. */
         long bytesBefore = UNKNOWN;
 
+        /** The requested offset, or the offset after the queue's batches in the response. */
+        long nextOffset;
+
         QueueState(QueueRead request) {
             this.request = request;
+            this.nextOffset = request.offset();
+        }
+
+        Selection selectNext(int bytesMax, boolean beginsResponse) {
+            return new Selection(topicId, id(), nextOffset, bounds.maxOffset(), bytesMax, beginsResponse);
         }
 
         int id() {
@@ -79,6 +82,7 @@ final class RecordFetch {
     private final Caller caller;
     private final RecordReader.Request request;
     private final RecordReader.Sink sink;
+    private final Optional<RecordReader.ReadAheadSink> readAheadSink;
     private final Completion<List<QueueResult>> completion;
     private final List<QueueState> queues;
 
@@ -114,6 +118,7 @@ final class RecordFetch {
         this.caller = caller;
         this.request = request;
         this.sink = sink;
+        this.readAheadSink = sink.readAhead();
         this.completion = completion;
         this.queues = request.queues().stream().map(QueueState::new).toList();
         this.waitUntilNanos =
@@ -236,6 +241,7 @@ final class RecordFetch {
     }
 
     private void awaitMessages() {
+        session.readAhead.discard();
         Runnable wake = this::wake;
         Set<Long> awaited = new HashSet<>();
         for (QueueState queue : queues) {
@@ -318,62 +324,57 @@ final class RecordFetch {
     }
 
     private Next read(QueueState queue, int position) {
-        long offset = queue.request.offset();
         int limit = Math.max(0, Math.min(queue.request.bytesMax(), bytesMax - bytes));
-        int messagesMax = (int) Math.min(Integer.MAX_VALUE, queue.bounds.maxOffset() - offset);
-        var ranges = index.locate(queue.topicId, queue.id(), offset, messagesMax, RANGES_PER_QUEUE_MAX, limit);
-        if ((bytes > 0 || ranges.size() > 1) && batchBytesMin(ranges) > limit) {
-            ranges = ranges.subList(0, ranges.size() - 1); // The last batch would be read only to be discarded.
+        Selection selection = queue.selectNext(limit, bytes == 0);
+        int readAheadBytes = readAheadSink.isPresent() ? session.readAhead.sizeBytesAt(selection) : 0;
+        if (readAheadBytes > limit && readAheadBytes <= queue.request.bytesMax() && bytes > 0) {
+            return Next.RESPONSE_FULL;
         }
-        BatchLoader.Read read = session.batches.read(queue.topicId, queue.id(), ranges, limit);
-        List<FetchedRecordBatch> batches = new ArrayList<>();
-        int size = 0;
-        long end = offset;
-        // The client would skip a gap, which follows a partly converted range or is left by a concurrent trim.
-        for (int i = 0; i < ranges.size() && ranges.get(i).baseOffset() == end; i++) {
-            Optional<MessageEntry> entry = read.entryAt(i);
-            if (entry.isEmpty()) {
-                if (i == 0) {
-                    return Next.REPEAT_ON_DISK_THREAD;
-                }
-                break;
+        Optional<FetchReadAhead.Loaded> loaded =
+                readAheadBytes > 0 && readAheadBytes <= limit ? session.readAhead.take(selection) : Optional.empty();
+        return loaded.isPresent() ? addLoaded(queue, position, loaded.get()) : load(queue, position, selection);
+    }
+
+    private Next addLoaded(QueueState queue, int position, FetchReadAhead.Loaded loaded) {
+        try {
+            if (!readAheadSink.orElseThrow().add(position, loaded.copy())) {
+                return Next.NO_MEMORY;
             }
-            FetchedRecordBatch batch = entry.get().toRecordBatch(ranges.get(i), Math.max(0, limit - size));
-            if (bytes + size > 0 && batch.sizeBytes() > limit - size) {
-                break;
-            }
-            batches.add(batch);
-            size += batch.sizeBytes();
-            end = batch.endOffset();
+        } finally {
+            loaded.copy().release();
         }
+        neededDisk = true;
+        bytes += loaded.sizeBytes();
+        queue.nextOffset = loaded.endOffset();
+        return Next.CONTINUE;
+    }
+
+    private Next load(QueueState queue, int position, Selection selection) {
+        var ranges = selection.locate(index);
+        BatchLoader.Read read = session.batches.read(queue.topicId, queue.id(), ranges, selection.bytesMax());
+        QueueBatches found = selection.load(ranges, read).orElse(null);
+        if (found == null) {
+            return Next.REPEAT_ON_DISK_THREAD;
+        }
+        int size = found.sizeBytes();
         neededDisk |= read.neededDisk();
-        if (size == 0 && bytes > 0 && limit < queue.request.bytesMax()) {
+        if (size == 0 && bytes > 0 && selection.bytesMax() < queue.request.bytesMax()) {
             return Next.RESPONSE_FULL;
         }
         if (size == 0 && bytes > 0 && firstOversizedQueue.isEmpty()) {
             firstOversizedQueue = Optional.of(queue.request.queue());
         }
-        if (size > 0 && !sink.add(position, batches, size)) {
+        if (size > 0 && !sink.add(position, found.batches(), size)) {
             return Next.NO_MEMORY;
         }
         bytes += size;
-        read.recordSent(end - offset);
+        queue.nextOffset = found.endOffset();
+        read.recordSent(found.endOffset() - selection.offset());
         if (size > 0 && !read.neededDisk()) {
             return Next.CONTINUE;
         }
         costlyReads++;
         return Next.YIELD;
-    }
-
-    /** Returns a lower bound of the bytes that the ranges take in a response. Only stored Kafka batches have a known size. */
-    private static long batchBytesMin(List<ConsecutiveMessageRange> ranges) {
-        long total = 0;
-        for (ConsecutiveMessageRange range : ranges) {
-            total += range.isRecordBatch()
-                    ? range.sizeBytes() - LogEntry.HEADER_BYTES - PublishRecords.OVERHEAD_BYTES
-                    : 0;
-        }
-        return total;
     }
 
     private void complete(Optional<QueueName> nextQueue) {
@@ -390,9 +391,26 @@ final class RecordFetch {
         if (!ended) {
             ended = true;
             cancelWaits();
+            readAhead();
             session.currentFetch = Optional.empty();
         }
         respond.run();
+    }
+
+    /** Expects the client to ask for the same queues again, each at the end of its batches in this response. */
+    private void readAhead() {
+        if (!neededDisk || readAheadSink.isEmpty()) {
+            session.readAhead.discard();
+            return;
+        }
+        List<Selection> expected = new ArrayList<>();
+        for (int i = 0; i < queues.size(); i++) {
+            QueueState queue = queues.get((firstPosition + visitedCount + i) % queues.size());
+            if (queue.hasMessages() && queue.nextOffset < queue.bounds.maxOffset()) {
+                expected.add(queue.selectNext(Math.min(bytesMax, queue.request.bytesMax()), false));
+            }
+        }
+        session.readAhead.start(expected, bytesMax, readAheadSink.get());
     }
 
     private long remainingNanos() {

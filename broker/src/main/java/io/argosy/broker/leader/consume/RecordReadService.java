@@ -102,6 +102,7 @@ public final class RecordReadService implements RecordReader {
 
     final class ReadSession implements Session {
         final BatchLoader.Reader batches = loader.openReader();
+        final FetchReadAhead readAhead = new FetchReadAhead(queues, batches, timers);
         volatile Optional<RecordFetch> currentFetch = Optional.empty();
 
         /** The first queue left out of the last response, if a limit of the broker ended it. The next fetch reads it first. */
@@ -109,6 +110,7 @@ public final class RecordReadService implements RecordReader {
 
         @Override
         public Runnable fetch(Caller caller, Request request, Sink sink, Completion<List<QueueResult>> completion) {
+            readAhead.stop();
             RecordFetch fetch = new RecordFetch(RecordReadService.this, this, caller, request, sink, completion);
             currentFetch = Optional.of(fetch);
             completion.onCancel(fetch::wake);
@@ -131,6 +133,7 @@ public final class RecordReadService implements RecordReader {
         @Override
         public void close() {
             sessions.remove(this);
+            readAhead.close();
             batches.close();
         }
     }

@@ -9,6 +9,7 @@ import io.argosy.broker.api.RecordReader.QueueRead;
 import io.argosy.broker.api.RecordReader.QueueResult;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.access.Quota;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -31,6 +32,9 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
 
     /** A response may use an eighth of the free response memory. */
     private static final int FREE_MEMORY_DIVISOR = 8;
+
+    /** Reading ahead stops when half of the response memory is in use. */
+    private static final int READ_AHEAD_MEMORY_DIVISOR = 2;
 
     /** The reader of kafka-go ignores the control flag, and uses no later version. */
     private static final int LAST_VERSION_WITH_HIDDEN_MARKERS = 10;
@@ -133,20 +137,80 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         }
         ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
         records.put(position, buffer);
-        ByteBuffer target = buffer.nioBuffer(0, sizeBytes);
         List<FetchedRecordBatch> sent = call.version() <= LAST_VERSION_WITH_HIDDEN_MARKERS
                 ? FetchedRecordBatch.hideMarkerRecords(
                         batches, queues.get(position).offset())
                 : batches;
-        int epoch = services.reader().historyEpoch();
-        for (int i = 0; i < sent.size() && recordCount < recordsMax; i++) {
-            FetchedRecordBatch batch = sent.get(i);
-            batch.writeTo(target, epoch);
-            buffer.writerIndex(buffer.writerIndex() + batch.sizeBytes());
-            recordCount += batch.recordCount();
-        }
+        recordCount += write(sent, recordsMax - recordCount, buffer);
         recordBytes += buffer.readableBytes();
         return true;
+    }
+
+    /** Quotas and hidden markers make the bytes of a queue depend on the request. */
+    @Override
+    public Optional<RecordReader.ReadAheadSink> readAhead() {
+        return call.version() > LAST_VERSION_WITH_HIDDEN_MARKERS
+                        && call.rateLimit(Quota.MESSAGES_OUT) == Long.MAX_VALUE
+                        && call.rateLimit(Quota.BYTES_OUT) == Long.MAX_VALUE
+                ? Optional.of(new ReadAheadMemory())
+                : Optional.empty();
+    }
+
+    private final class ReadAheadMemory implements RecordReader.ReadAheadSink {
+
+        private final ByteBudget budget = call.responseBudget();
+
+        @Override
+        public long spareBytes() {
+            return budget.capacityBytes() / READ_AHEAD_MEMORY_DIVISOR - budget.usedBytes();
+        }
+
+        @Override
+        public Optional<RecordReader.CopiedBatches> copy(List<FetchedRecordBatch> batches, int sizeBytes) {
+            ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
+            if (!budget.tryReserve(sizeBytes)) {
+                buffer.release();
+                return Optional.empty();
+            }
+            return Optional.of(new Copy(buffer, write(batches, Long.MAX_VALUE, buffer), budget));
+        }
+
+        @Override
+        public boolean add(int position, RecordReader.CopiedBatches batches) {
+            Copy copy = (Copy) batches;
+            synchronized (FetchHandler.this) {
+                if (!call.tryReserveResponse(copy.buffer.readableBytes())) {
+                    return false;
+                }
+                records.put(position, copy.buffer.retain());
+                recordCount += copy.recordCount;
+                recordBytes += copy.buffer.readableBytes();
+                return true;
+            }
+        }
+    }
+
+    private record Copy(ByteBuf buffer, long recordCount, ByteBudget budget) implements RecordReader.CopiedBatches {
+
+        @Override
+        public void release() {
+            budget.release(buffer.capacity());
+            buffer.release();
+        }
+    }
+
+    /** Writes batches until they have reached the number of records, and returns the number that they have. */
+    private long write(List<FetchedRecordBatch> batches, long recordsMax, ByteBuf buffer) {
+        ByteBuffer target = buffer.nioBuffer(0, buffer.capacity());
+        int epoch = services.reader().historyEpoch();
+        long count = 0;
+        for (int i = 0; i < batches.size() && count < recordsMax; i++) {
+            FetchedRecordBatch batch = batches.get(i);
+            batch.writeTo(target, epoch);
+            buffer.writerIndex(buffer.writerIndex() + batch.sizeBytes());
+            count += batch.recordCount();
+        }
+        return count;
     }
 
     private synchronized int chargeQuotas() {

@@ -62,7 +62,7 @@ final class RecordReadFixture {
     private final Queue<Runnable> diskTasks = new ArrayDeque<>();
     private final ManualTimers timers = new ManualTimers();
     private final LeadershipTracker leadership = new LeadershipTracker(SELF);
-    private final RecordReader.Session session;
+    final RecordReader.Session session;
 
     CompletableFuture<Long> quorumRound = CompletableFuture.completedFuture(0L);
     boolean authorized = true;
@@ -71,6 +71,14 @@ final class RecordReadFixture {
     long freeMemoryBytes = Long.MAX_VALUE;
     long nowMillis = 1000;
     int taskCount;
+    boolean readsAhead;
+    long spareMemoryBytes = Long.MAX_VALUE;
+
+    /** The batches that were read ahead and not released. */
+    final List<Copy> copies = new ArrayList<>();
+
+    int usedCopyCount;
+    Runnable onCopy = () -> {};
 
     RecordReadFixture() {
         this(newLeader());
@@ -274,7 +282,7 @@ final class RecordReadFixture {
     }
 
     /** Describes a record by its offset and the first letter of its value. */
-    final class FetchCall extends Call<QueueResult> implements RecordReader.Sink {
+    final class FetchCall extends Call<QueueResult> implements RecordReader.Sink, RecordReader.ReadAheadSink {
         private final Map<Integer, String> records = new HashMap<>();
         Runnable stopWaiting = () -> {};
 
@@ -294,15 +302,58 @@ final class RecordReadFixture {
                 return false;
             }
             freeMemoryBytes -= sizeBytes;
-            List<String> texts = new ArrayList<>();
-            for (FetchedRecordBatch batch : batches) {
-                for (RecordCursor cursor = RecordBatch.of(batch.batch()).cursor(); cursor.next(); ) {
-                    texts.add((batch.baseOffset() + cursor.index())
-                            + Character.toString(requireNonNull(cursor.value()).get()));
-                }
-            }
-            assertThat(records.put(position, String.join(" ", texts))).isNull();
+            assertThat(records.put(position, describeRecords(batches))).isNull();
             return true;
         }
+
+        @Override
+        public Optional<RecordReader.ReadAheadSink> readAhead() {
+            return readsAhead ? Optional.of(this) : Optional.empty();
+        }
+
+        @Override
+        public long spareBytes() {
+            return spareMemoryBytes;
+        }
+
+        @Override
+        public Optional<RecordReader.CopiedBatches> copy(List<FetchedRecordBatch> batches, int sizeBytes) {
+            Copy copy = new Copy(describeRecords(batches));
+            copies.add(copy);
+            onCopy.run();
+            return Optional.of(copy);
+        }
+
+        @Override
+        public boolean add(int position, RecordReader.CopiedBatches batches) {
+            Copy copy = (Copy) batches;
+            assertThat(copies).as("the copies that are not released").contains(copy);
+            usedCopyCount++;
+            return freeMemoryBytes > 0 && records.put(position, copy.records) == null;
+        }
+    }
+
+    final class Copy implements RecordReader.CopiedBatches {
+        final String records;
+
+        Copy(String records) {
+            this.records = records;
+        }
+
+        @Override
+        public void release() {
+            assertThat(copies.remove(this)).as("the first release").isTrue();
+        }
+    }
+
+    private static String describeRecords(List<FetchedRecordBatch> batches) {
+        List<String> texts = new ArrayList<>();
+        for (FetchedRecordBatch batch : batches) {
+            for (RecordCursor cursor = RecordBatch.of(batch.batch()).cursor(); cursor.next(); ) {
+                texts.add((batch.baseOffset() + cursor.index())
+                        + Character.toString(requireNonNull(cursor.value()).get()));
+            }
+        }
+        return String.join(" ", texts);
     }
 }

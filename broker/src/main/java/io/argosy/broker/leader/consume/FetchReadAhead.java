@@ -1,0 +1,210 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.RecordReader.CopiedBatches;
+import io.argosy.broker.api.RecordReader.ReadAheadSink;
+import io.argosy.broker.leader.consume.QueueBatches.Selection;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.QueueIndex;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads a session's next response from a backlog while the client processes the last one (ADR 85). It only replaces
+ * reads: the next fetch still checks its leadership, permissions and offsets. Thread-safe, and never blocks a fetch.
+ */
+final class FetchReadAhead {
+
+    private static final Logger log = LoggerFactory.getLogger(FetchReadAhead.class);
+
+    /** How long the batches wait for the next fetch. A slower client gets no read-ahead. */
+    static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The batches that start at a position, which their holder must release. */
+    record Loaded(CopiedBatches copy, int sizeBytes, long endOffset) {}
+
+    private record Position(int topicId, int queueId, long offset) {
+
+        static Position of(Selection selection) {
+            return new Position(selection.topicId(), selection.queueId(), selection.offset());
+        }
+    }
+
+    private final QueueIndex index;
+    private final BatchLoader.Reader reader;
+    private final MonotonicScheduler timers;
+
+    // Guarded by this. Memory is released without the lock, because that can resume other requests.
+    private final Map<Position, Loaded> loaded = new HashMap<>();
+    /** Rises when a fetch starts and when the batches expire, and thereby ends the running read-ahead. */
+    private long generation;
+    /** Present from a response until the next fetch or the expiry. */
+    private Optional<MonotonicScheduler.Handle> expiry = Optional.empty();
+
+    private boolean clientIsPrompt;
+    private boolean closed;
+
+    FetchReadAhead(QueueIndex index, BatchLoader.Reader reader, MonotonicScheduler timers) {
+        this.index = index;
+        this.reader = reader;
+        this.timers = timers;
+    }
+
+    /** Stops reading, because a fetch has arrived. It must be followed by {@link #start} or {@link #discard}. */
+    synchronized void stop() {
+        generation++;
+        clientIsPrompt = expiry.isPresent();
+        expiry.ifPresent(MonotonicScheduler.Handle::cancel);
+        expiry = Optional.empty();
+    }
+
+    /** Returns the size of the batches that were read for the position, or 0 if there are none. */
+    synchronized int sizeBytesAt(Selection selection) {
+        Loaded found = loaded.get(Position.of(selection));
+        return found == null ? 0 : found.sizeBytes;
+    }
+
+    synchronized Optional<Loaded> take(Selection selection) {
+        return Optional.ofNullable(loaded.remove(Position.of(selection)));
+    }
+
+    /**
+     * Starts to read for the next fetch, and releases the batches that it will not ask for.
+     *
+     * @param expected the queues of the next fetch, in the order in which it will read them
+     * @param bytesMax the size of its response
+     */
+    void start(List<Selection> expected, int bytesMax, ReadAheadSink sink) {
+        Set<Position> wanted = new HashSet<>();
+        expected.forEach(selection -> wanted.add(Position.of(selection)));
+        release(position -> !wanted.contains(position));
+        Pass pass;
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            long started = generation;
+            expiry = Optional.of(timers.schedule(EXPIRY_NANOS, () -> expire(started)));
+            if (!clientIsPrompt) {
+                return;
+            }
+            int heldBytes = loaded.values().stream().mapToInt(Loaded::sizeBytes).sum();
+            pass = new Pass(started, expected.iterator(), bytesMax - heldBytes, sink);
+        }
+        reader.execute(pass);
+    }
+
+    private void expire(long started) {
+        synchronized (this) {
+            if (generation != started) {
+                return;
+            }
+            stop();
+        }
+        discard();
+    }
+
+    void discard() {
+        release(position -> true);
+    }
+
+    void close() {
+        synchronized (this) {
+            closed = true;
+            stop();
+        }
+        discard();
+    }
+
+    private void release(Predicate<Position> isUnwanted) {
+        List<Loaded> unwanted = new ArrayList<>();
+        synchronized (this) {
+            loaded.entrySet().removeIf(each -> isUnwanted.test(each.getKey()) && unwanted.add(each.getValue()));
+        }
+        unwanted.forEach(each -> each.copy.release());
+    }
+
+    /** The reads between two fetches. Each task reads one queue, so that other sessions get the thread. */
+    private final class Pass implements Runnable {
+
+        private final long startGeneration;
+        private final Iterator<Selection> remaining;
+        private final ReadAheadSink sink;
+        private int remainingBytes;
+        private int readCount;
+
+        Pass(long startGeneration, Iterator<Selection> remaining, int bytesMax, ReadAheadSink sink) {
+            this.startGeneration = startGeneration;
+            this.remaining = remaining;
+            this.remainingBytes = bytesMax;
+            this.sink = sink;
+        }
+
+        @Override
+        public void run() {
+            try {
+                if (remaining.hasNext()
+                        && readCount++ < RecordFetch.COSTLY_READS_MAX
+                        && isCurrent()
+                        && read(remaining.next())) {
+                    reader.execute(this);
+                }
+            } catch (RuntimeException e) {
+                log.debug("cannot read ahead; the next fetch repeats the read and reports its error", e);
+            }
+        }
+
+        /** Returns whether to continue with the next queue. */
+        private boolean read(Selection next) {
+            if (sizeBytesAt(next) > 0) {
+                return true;
+            }
+            if (next.bytesMax() > Math.min(remainingBytes, sink.spareBytes())) {
+                return false;
+            }
+            List<ConsecutiveMessageRange> ranges = next.locate(index);
+            // At the end of a queue, the next fetch may find more messages than this read.
+            if (ranges.isEmpty() || ranges.get(ranges.size() - 1).endOffset() >= next.maxOffset()) {
+                return true;
+            }
+            BatchLoader.Read read = reader.read(next.topicId(), next.queueId(), ranges, next.bytesMax());
+            Optional<QueueBatches> batches = next.load(ranges, read).filter(found -> found.sizeBytes() > 0);
+            Optional<CopiedBatches> copy = batches.flatMap(found -> sink.copy(found.batches(), found.sizeBytes()));
+            if (copy.isEmpty()) {
+                return false;
+            }
+            read.recordSent(batches.get().endOffset() - next.offset());
+            remainingBytes -= batches.get().sizeBytes();
+            boolean kept = keep(
+                    next,
+                    new Loaded(
+                            copy.get(), batches.get().sizeBytes(), batches.get().endOffset()));
+            if (!kept) {
+                copy.get().release();
+            }
+            return kept;
+        }
+
+        private boolean isCurrent() {
+            synchronized (FetchReadAhead.this) {
+                return generation == startGeneration;
+            }
+        }
+
+        private boolean keep(Selection selection, Loaded batches) {
+            synchronized (FetchReadAhead.this) {
+                return isCurrent() && loaded.putIfAbsent(Position.of(selection), batches) == null;
+            }
+        }
+    }
+}

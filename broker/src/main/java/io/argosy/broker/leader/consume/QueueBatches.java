@@ -1,0 +1,75 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.state.command.PublishRecords;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.FetchedRecordBatch;
+import io.argosy.broker.state.queue.MessageEntry;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.raft.LogEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The record batches of one queue in a fetch response. They are valid until the thread starts another read.
+ *
+ * @param endOffset the offset after the last batch
+ */
+record QueueBatches(List<FetchedRecordBatch> batches, int sizeBytes, long endOffset) {
+
+    private static final int RANGES_MAX = 4096;
+
+    /**
+     * The part of a queue that a response can take.
+     *
+     * @param maxOffset the end of the queue
+     * @param beginsResponse whether the first batch is exempt from the byte limit
+     */
+    record Selection(int topicId, int queueId, long offset, long maxOffset, int bytesMax, boolean beginsResponse) {
+
+        List<ConsecutiveMessageRange> locate(QueueIndex index) {
+            int messagesMax = (int) Math.min(Integer.MAX_VALUE, maxOffset - offset);
+            var ranges = index.locate(topicId, queueId, offset, messagesMax, RANGES_MAX, bytesMax);
+            // The last batch would be read only to be discarded.
+            return (!beginsResponse || ranges.size() > 1) && batchBytesMin(ranges) > bytesMax
+                    ? ranges.subList(0, ranges.size() - 1)
+                    : ranges;
+        }
+
+        /** Loads the located ranges. Returns empty if that needs a disk thread, and fails as the log does. */
+        Optional<QueueBatches> load(List<ConsecutiveMessageRange> ranges, BatchLoader.Read read) {
+            List<FetchedRecordBatch> batches = new ArrayList<>();
+            int size = 0;
+            long end = offset;
+            // The client would skip a gap, which follows a partly converted range or is left by a concurrent trim.
+            for (int i = 0; i < ranges.size() && ranges.get(i).baseOffset() == end; i++) {
+                Optional<MessageEntry> entry = read.entryAt(i);
+                if (entry.isEmpty()) {
+                    if (i == 0) {
+                        return Optional.empty();
+                    }
+                    break;
+                }
+                FetchedRecordBatch batch = entry.get().toRecordBatch(ranges.get(i), Math.max(0, bytesMax - size));
+                if ((size > 0 || !beginsResponse) && batch.sizeBytes() > bytesMax - size) {
+                    break;
+                }
+                batches.add(batch);
+                size += batch.sizeBytes();
+                end = batch.endOffset();
+            }
+            return Optional.of(new QueueBatches(batches, size, end));
+        }
+    }
+
+    /** Returns a lower bound of the bytes that the ranges take in a response. Only stored Kafka batches have a known size. */
+    private static long batchBytesMin(List<ConsecutiveMessageRange> ranges) {
+        long total = 0;
+        for (ConsecutiveMessageRange range : ranges) {
+            total += range.isRecordBatch()
+                    ? range.sizeBytes() - LogEntry.HEADER_BYTES - PublishRecords.OVERHEAD_BYTES
+                    : 0;
+        }
+        return total;
+    }
+}
