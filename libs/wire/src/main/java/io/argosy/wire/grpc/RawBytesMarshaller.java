@@ -61,7 +61,7 @@ public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<Byt
         public int drainTo(OutputStream target) throws IOException {
             int size = remainingInput.available();
             if (size == message.size()) {
-                message.writeTo(target);
+                ByteStringWriter.write(message, target);
             } else {
                 remainingInput.transferTo(target);
             }
