@@ -32,8 +32,8 @@ producer:
   # Bytes accepted and not yet acknowledged. When they are used up, a send waits, at most for deliveryTimeoutMillis.
   bufferBytes: 67108864
   # Requests under way over all queues, and their bytes.
-  requestsInFlight: 8
-  bytesInFlight: 4194304
+  requestsInFlight: 16
+  bytesInFlight: 8388608
   # How long a message is tried before it counts as an error.
   deliveryTimeoutMillis: 30000
   # none, lz4 or zstd: of the bodies of a batch together. The servers store and replicate them compressed.

@@ -186,7 +186,7 @@ public final class ArgosyDriver implements Driver {
                 .buffer(
                         setup.option("bufferBytes", 64 << 20),
                         Duration.ofMillis(setup.option("maxBlockMillis", 30_000)))
-                .inFlight(setup.option("requestsInFlight", 8), setup.option("bytesInFlight", 4 << 20))
+                .inFlight(setup.option("requestsInFlight", 16), setup.option("bytesInFlight", 8 << 20))
                 .compression(
                         Compression.valueOf(setup.option("compression", "none").toUpperCase(Locale.ROOT)))
                 .build();

@@ -503,8 +503,8 @@ public final class Producer implements AutoCloseable {
         private long bufferBytes = 64L << 20;
         private Duration maxBlock = Duration.ofSeconds(30);
         private Duration deliveryTimeout = Duration.ofSeconds(30);
-        private int requestsInFlightMax = 8;
-        private long bytesInFlightMax = 4L << 20;
+        private int requestsInFlightMax = 16;
+        private long bytesInFlightMax = 8L << 20;
         private Compression compression = Compression.NONE;
         private Optional<String> name = Optional.empty();
         private Optional<TransactionChecker> checker = Optional.empty();
@@ -580,8 +580,8 @@ public final class Producer implements AutoCloseable {
          * <p>Messages that accumulate in the meantime are sent in larger batches, with many queues in one request. Use
          * higher limits for a distant cluster. The producer lowers the byte limit while requests take over a second.
          *
-         * @param requestsMax the maximum number of requests; the default is 8
-         * @param bytesMax the maximum total size in bytes, which one request may exceed; the default is 4 MiB
+         * @param requestsMax the maximum number of requests; the default is 16
+         * @param bytesMax the maximum total size in bytes, which one request may exceed; the default is 8 MiB
          */
         public Builder inFlight(int requestsMax, long bytesMax) {
             requestsInFlightMax = ArgumentChecks.requireInRange(requestsMax, 1, 65_536, "requestsInFlightMax");

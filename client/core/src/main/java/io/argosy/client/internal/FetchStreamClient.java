@@ -101,10 +101,13 @@ public final class FetchStreamClient implements AutoCloseable {
             pendingFetches.put(correlation, fetch);
             longestLongPollNanos =
                     Math.max(longestLongPollNanos, TimeUnit.MILLISECONDS.toNanos(fetch.request.getWaitMillis()));
-            if (stream != null) {
-                stream.send(fetch);
-            } else {
+            if (stream == null) {
                 openStreamIfDue();
+            } else if (shouldSwitchToLeader(stream)) {
+                // A follower may lack a backlog in its page cache (ADR 39), so the switch does not wait for the timer.
+                abandonStream(stream, false, 0);
+            } else {
+                stream.send(fetch);
             }
             timeoutCheck.scheduleWithin(CHECK_INTERVAL_NANOS);
         }

@@ -1,5 +1,6 @@
 package io.argosy.client.internal;
 
+import io.argosy.wire.grpc.LargeFrameNegotiator;
 import io.argosy.wire.grpc.NetworkBuffers;
 import io.argosy.wire.grpc.UnderscoreHostChannels;
 import io.argosy.wire.tls.PemCodec;
@@ -80,7 +81,6 @@ final class NettyChannelFactory implements ChannelFactory {
                 .keepAliveWithoutCalls(true)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .disableRetry();
-        tls.ifPresentOrElse(builder::sslContext, builder::usePlaintext);
-        return builder.build();
+        return LargeFrameNegotiator.configure(builder, tls).build();
     }
 }

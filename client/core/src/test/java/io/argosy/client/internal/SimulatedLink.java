@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** A client's link to a simulated group of one replica with a topic "t" of two queues. */
+/** A client's link to a simulated group with a topic "t" of two queues. */
 final class SimulatedLink {
 
     final VirtualTime time = new VirtualTime();
@@ -20,8 +20,12 @@ final class SimulatedLink {
     final ClusterLink link;
 
     SimulatedLink() {
+        this(1);
+    }
+
+    SimulatedLink(int replicas) {
         SimulatedCluster cluster = new SimulatedCluster(network);
-        group = cluster.createBrokerGroup("g1", 1);
+        group = cluster.createBrokerGroup("g1", replicas);
         cluster.createTopic("t", 2);
         ClientSettings settings = new ClientSettings(
                 List.of(server()),

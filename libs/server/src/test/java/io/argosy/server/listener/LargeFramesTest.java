@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
+import io.argosy.wire.grpc.LargeFrameNegotiator;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.PeerTls;
 import io.grpc.CallOptions;
@@ -32,6 +33,7 @@ import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -118,6 +120,26 @@ final class LargeFramesTest {
         await().until(() ->
                 limits.largeFrameBudget().usedBytes() == Http2FrameSizeUpgrade.PARTIAL_FRAME_MEMORY_BYTES_MAX);
         assertThat(second.sendAndGetFrameSizeLimit(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+    }
+
+    @Test
+    void argosyClientAcceptsLargeFrames() throws Exception {
+        Caller client = new Caller(
+                startClientPort(ClientLimits.of(16 << 20, 16 << 20, 20)),
+                builder -> LargeFrameNegotiator.configure(builder, Optional.empty()));
+
+        assertThat(client.sendAndGetFrameSizeLimit(3 << 20)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+
+        // The limit applies only once the server has acknowledged it.
+        assertThat(clientThread
+                        .submit(() -> client.socket
+                                .pipeline()
+                                .get(Http2ConnectionHandler.class)
+                                .decoder()
+                                .localSettings())
+                        .get()
+                        .maxFrameSize())
+                .isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 
     private Server startClientPort(ClientLimits limits) throws Exception {
