@@ -69,10 +69,18 @@ chosen_collector() {
   done
 }
 
+shenandoah_flags() {
+  # The control thread would wake every millisecond. Most garbage is whole regions of messages, which need no evacuation.
+  echo "-XX:+UseShenandoahGC -XX:+UnlockExperimentalVMOptions -XX:ShenandoahControlIntervalMin=10 -XX:ShenandoahImmediateThreshold=70"
+  # A broker unloads no classes. From Java 20 on, the same phase also frees compiled code, so it must stay.
+  [ "$java_major" -ge 20 ] || echo "-XX:-ClassUnloadingWithConcurrentMark"
+}
+
 # The exit code is no proof, because OpenJ9 ignores unknown -XX options.
 has_shenandoah() (
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-  "$java" -XX:+UseShenandoahGC -Xmx32m -Xlog:gc -version 2>&1 | grep 'Using Shenandoah' >/dev/null
+  # shellcheck disable=SC2046
+  "$java" $(shenandoah_flags) -Xmx32m -Xlog:gc -version 2>&1 | grep 'Using Shenandoah' >/dev/null
 )
 
 # The flag exists only on Linux, and only this mode of the kernel needs it.
@@ -101,7 +109,7 @@ jvm_flags() {
       fi
       case $(chosen_collector) in
         # Long pauses cause elections (docs/adr/0065). Shenandoah needs a large enough heap, and Oracle's JDK lacks it.
-        '') if [ "$memory_mib" -ge 900 ] && has_shenandoah; then echo "-XX:+UseShenandoahGC"; else echo "-XX:+UseG1GC -XX:MaxGCPauseMillis=30"; fi ;;
+        '') if [ "$memory_mib" -ge 900 ] && has_shenandoah; then shenandoah_flags; else echo "-XX:+UseG1GC -XX:MaxGCPauseMillis=30"; fi ;;
         # The cache of recent log entries must fit into a survivor space, or it fills the old generation.
         *Serial*) echo "-Xmn$((heap * 5 / 24))m -XX:SurvivorRatio=3 -XX:MaxTenuringThreshold=3" ;;
       esac
