@@ -18,18 +18,19 @@ scripts/bench.sh publishes nothing.
 The published parts take about two hours on two cores, and need 12 GiB of memory and 50 GB of free disk space.
 
   --parts P,...        run only these parts (default: all of the following except leader-kill and fifo-pause)
-                         throughput        batched sends of 1 KiB and 100 B against Kafka, and the disk's write limit
-                         throughput-1k     the same without 100 B
+                         throughput        batched sends of 1 KiB, 100 B and 10 B against Kafka, and the disk's write limit
+                         throughput-1k     the same with only 1 KiB
+                         throughput-10     only the sends of 10 B
                          latency           2,000 sends per second, reading a backlog, and both together, against Kafka
                          consume           send, consume and acknowledge, against Kafka's share consumer and RabbitMQ
                          end-to-end        latency from send to listener, against the same two
                          kafka-tools       Kafka's ProducerPerformance and ConsumerPerformance, against Kafka
                          fsync             batched sends against Kafka with fsync and TLS
                          kafka-tools-fsync ProducerPerformance against Kafka with fsync and TLS
-                         remoting          single sends of the RocketMQ remoting client, against RocketMQ
+                         remoting          single sends of the RocketMQ remoting client, 1 KiB and 10 B, against RocketMQ
                          consume-remoting  send, consume and acknowledge with that client, against RocketMQ
                          consume-grpc      the same with the RocketMQ gRPC client
-                         queues            50,000 queues against 8 queues
+                         queues            50,000 queues against 8 queues, chosen by the producer and in turn
                          leader-kill       scripts/bench-failover.sh with one leader kill per round; for RabbitMQ, the part failover
                          fifo-pause        the same on Argosy only
                          delay             throughput-1k, consume and end-to-end with 1 ms between replicas; needs nft
@@ -164,7 +165,7 @@ add_part() {
 set -f
 for part in ${parts//,/ }; do
   case $part in
-    throughput | throughput-1k | latency | fsync) add_part kafka ;;
+    throughput | throughput-1k | throughput-10 | latency | fsync) add_part kafka ;;
     kafka-tools | kafka-tools-fsync) add_part kafka; configurations+=' argosy-kafka' ;;
     consume | end-to-end | delay) add_part kafka rabbitmq ;;
     remoting | consume-remoting) add_part rocketmq; configurations+=' argosy-classic' ;;

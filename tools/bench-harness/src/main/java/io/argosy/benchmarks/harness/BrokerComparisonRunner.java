@@ -16,10 +16,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +37,8 @@ final class BrokerComparisonRunner {
     enum Part {
         /** The first workload of {@link #THROUGHPUT} alone. */
         THROUGHPUT_1K,
+        /** The last workload of {@link #THROUGHPUT} alone. */
+        THROUGHPUT_10,
         THROUGHPUT,
         LATENCY,
         CONSUME,
@@ -94,7 +98,10 @@ final class BrokerComparisonRunner {
     private static final int TOOL_WARM_UP_READS = 8;
 
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
-    private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.ofSeconds(20, 30);
+    private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.atLeast(20);
+
+    /** The same, if the new workload needs further code, such as that of a consumer. */
+    private static final WarmUpPolicy MEDIUM_WARM_UP = WarmUpPolicy.atLeast(45);
 
     private final Map<String, ComparedSystem> systems;
     private final Callable<Double> diskMegabytesPerSecond;
@@ -124,11 +131,15 @@ final class BrokerComparisonRunner {
         for (Part part : parts.stream().distinct().sorted().toList()) {
             switch (part) {
                 case THROUGHPUT_1K -> measureLargeBatchedSends();
+                case THROUGHPUT_10 -> measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_10, 10);
                 case THROUGHPUT -> {
                     if (!parts.contains(Part.THROUGHPUT_1K)) {
                         measureLargeBatchedSends();
                     }
-                    measureSmallBatchedSends();
+                    measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_100, 100);
+                    if (!parts.contains(Part.THROUGHPUT_10)) {
+                        measureSmallBatchedSends(ComparisonWorkload.THROUGHPUT_10, 10);
+                    }
                 }
                 case LATENCY -> measureLatency();
                 case CONSUME ->
@@ -138,14 +149,18 @@ final class BrokerComparisonRunner {
                 case END_TO_END ->
                     measureEndToEnd(ComparisonWorkload.END_TO_END, ARGOSY, RABBITMQ, KAFKA, SYSTEM_ARGOSY_BASELINE);
                 case KAFKA_TOOLS -> {
+                    List<Candidate> servers = candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA);
+                    measureProducerTool(ComparisonWorkload.PRODUCER_TOOL, servers, ComparisonClients::kafkaTools);
                     measureProducerTool(
-                            ComparisonWorkload.PRODUCER_TOOL,
-                            candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA));
+                            ComparisonWorkload.PRODUCER_TOOL_DEFAULTS,
+                            servers,
+                            ComparisonClients::kafkaToolsWithDefaults);
                     measureConsumerTool();
                 }
                 case FSYNC -> measureOnNewTopic(ComparisonWorkload.THROUGHPUT_FSYNC, fsyncCandidates());
                 case KAFKA_TOOLS_FSYNC ->
-                    measureProducerTool(ComparisonWorkload.PRODUCER_TOOL_FSYNC, fsyncCandidates());
+                    measureProducerTool(
+                            ComparisonWorkload.PRODUCER_TOOL_FSYNC, fsyncCandidates(), ComparisonClients::kafkaTools);
                 case REMOTING -> measureSingleSends();
                 case CONSUME_REMOTING ->
                     measureOnNewTopic(
@@ -163,28 +178,38 @@ final class BrokerComparisonRunner {
                                     ARGOSY,
                                     ROCKETMQ_PROXY,
                                     SYSTEM_ARGOSY_BASELINE));
-                case QUEUES -> measureManyQueues();
+                case QUEUES -> {
+                    measureManyQueues(ComparisonWorkload.MANY_QUEUES_ANY, UnaryOperator.identity());
+                    measureManyQueues(ComparisonWorkload.MANY_QUEUES, Workload::toEveryQueue);
+                }
                 case DELAY -> measureWithReplicaDelay();
             }
         }
         stopAllExcept(ComparisonWorkload.DISK, List.of());
     }
 
-    /** Returns a candidate with a full warm-up for each of the named systems that takes part in this comparison. */
+    /** Returns a candidate for each of the named systems that takes part in this comparison. */
     private List<Candidate> candidates(Function<String, Workload> workload, String... names) {
         return Stream.of(names)
                 .filter(systems::containsKey)
-                .map(name -> new Candidate(name, system(name), workload.apply(name), fullWarmUp(name)))
+                .map(name -> {
+                    Workload load = workload.apply(name);
+                    boolean hasWarmClientAndServers =
+                            load.driver().equals(batched(name).driver())
+                                    && system(name).isWarmedUpFor(batched(name));
+                    return new Candidate(
+                            name, system(name), load, hasWarmClientAndServers ? MEDIUM_WARM_UP : fullWarmUp(name));
+                })
                 .toList();
     }
 
     private static WarmUpPolicy fullWarmUp(String name) {
         return switch (name) {
-            case KAFKA, KAFKA_FSYNC -> WarmUpPolicy.ofSeconds(180, 220);
-            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.ofSeconds(130, 160);
+            case KAFKA, KAFKA_FSYNC -> WarmUpPolicy.atLeast(180);
+            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.atLeast(130);
             // Erlang compiles code when it loads it.
             case RABBITMQ -> SHORT_WARM_UP;
-            default -> WarmUpPolicy.ofSeconds(80, 120);
+            default -> WarmUpPolicy.atLeast(80);
         };
     }
 
@@ -209,16 +234,19 @@ final class BrokerComparisonRunner {
         }
     }
 
-    private void measureSmallBatchedSends() throws IOException, InterruptedException {
-        ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_100;
-        runInterleaved(
-                row,
-                candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE),
-                (candidate, round) -> {
-                    warmUp(row, candidate);
-                    warmUpAndMeasureProducing(
-                            row, candidate.with(candidate.workload.withBodyBytes(100), SHORT_WARM_UP), round, 8);
-                });
+    private void measureSmallBatchedSends(ComparisonWorkload row, int bodyBytes)
+            throws IOException, InterruptedException {
+        measureWithBodySize(
+                row, candidates(BrokerComparisonRunner::batched, ARGOSY, KAFKA, SYSTEM_ARGOSY_BASELINE), bodyBytes);
+    }
+
+    private void measureWithBodySize(ComparisonWorkload row, List<Candidate> candidates, int bodyBytes)
+            throws IOException, InterruptedException {
+        runInterleaved(row, candidates, (candidate, round) -> {
+            warmUp(row, candidate);
+            warmUpAndMeasureProducing(
+                    row, candidate.with(candidate.workload.withBodyBytes(bodyBytes), SHORT_WARM_UP), round, 8);
+        });
     }
 
     /** Measures each candidate's workload. Deletes the topics before and after it, to limit the disk space. */
@@ -245,13 +273,14 @@ final class BrokerComparisonRunner {
     }
 
     /** @param servers their workloads only warm up the servers, unless an earlier part has already run them */
-    private void measureProducerTool(ComparisonWorkload row, List<Candidate> servers)
+    private void measureProducerTool(
+            ComparisonWorkload row, List<Candidate> servers, Function<String, Workload> toolOfTopic)
             throws IOException, InterruptedException {
-        Workload workload = ComparisonClients.kafkaTools(row.referenceSystem() + "-tool");
+        Workload workload = toolOfTopic.apply(row.name().toLowerCase(Locale.ROOT));
         runInterleaved(row, servers, (server, round) -> {
             warmUp(row, server);
             server.system.run(LoadWorkerRequest.deleteTopic(server.workload));
-            Candidate tool = server.with(workload, WarmUpPolicy.ofSeconds(40, 60));
+            Candidate tool = server.with(workload, WarmUpPolicy.atLeast(40));
             warmUpAndMeasureProducing(row, tool, round, 8);
             deleteTopicAfterLastRound(tool, round);
         });
@@ -300,15 +329,14 @@ final class BrokerComparisonRunner {
         }
     }
 
+    /** Writing and deleting a backlog delays fsyncs on the shared disk, so the latency rounds all come first. */
     private void measureLatency() throws IOException, InterruptedException {
-        List<Candidate> candidates = new ArrayList<>();
         // Kafka runs first, so that the large topic from its throughput test is deleted early. That frees disk space
         // for BASELINE, the second Argosy version that this one is compared with.
-        for (String name : List.of(KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE)) {
-            if (systems.containsKey(name)) {
-                candidates.add(new Candidate(name, system(name), ComparisonClients.paced(name), SHORT_WARM_UP));
-            }
-        }
+        List<Candidate> candidates =
+                candidates(ComparisonClients::paced, KAFKA, ARGOSY, SYSTEM_ARGOSY_BASELINE).stream()
+                        .map(candidate -> candidate.with(candidate.workload, SHORT_WARM_UP))
+                        .toList();
         runInterleaved(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
             Candidate batched = candidateWithBatchedWorkload(candidate.name);
             warmUp(ComparisonWorkload.LATENCY, batched);
@@ -317,8 +345,15 @@ final class BrokerComparisonRunner {
                 candidate.system.awaitIdle();
             }
             warmUpAndMeasureProducing(ComparisonWorkload.LATENCY, candidate, round, 6);
-            Workload backlog = Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4);
-            measureDrain(candidate, backlog, round);
+        });
+        ComparisonWorkload equal = ComparisonWorkload.LATENCY_EQUAL_LINGERS;
+        runInterleaved(equal, candidates, (candidate, round) -> {
+            Workload workload = ComparisonClients.pacedWithKafkasLinger(candidate.name);
+            warmUpAndMeasureProducing(equal, candidate.with(workload, SHORT_WARM_UP), round, 6);
+        });
+        runInterleaved(ComparisonWorkload.DRAIN, candidates, (candidate, round) -> {
+            Workload batched = batched(candidate.name);
+            measureDrain(candidate, Workload.of(batched.driver(), batched.options(), "backlog" + round, 4), round);
         });
     }
 
@@ -338,22 +373,24 @@ final class BrokerComparisonRunner {
     }
 
     private void measureSingleSends() throws IOException, InterruptedException {
-        Workload single = ComparisonClients.singleRemotingSends();
+        List<Candidate> candidates = candidates(name -> ComparisonClients.singleRemotingSends(), ARGOSY, ROCKETMQ);
         runInterleaved(
                 ComparisonWorkload.SINGLE_SENDS,
-                candidates(name -> single, ARGOSY, ROCKETMQ),
+                candidates,
                 (candidate, round) -> warmUpAndMeasureProducing(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
+        measureWithBodySize(ComparisonWorkload.SINGLE_SENDS_10, candidates, 10);
     }
 
-    private void measureManyQueues() throws IOException, InterruptedException {
-        Workload many = ComparisonClients.batched(ARGOSY, "many", 50_000).toEveryQueue();
-        Workload few = ComparisonClients.batched(ARGOSY, "few", 8).toEveryQueue();
+    private void measureManyQueues(ComparisonWorkload row, UnaryOperator<Workload> queueChoice)
+            throws IOException, InterruptedException {
+        Workload many = queueChoice.apply(ComparisonClients.batched(ARGOSY, "many", 50_000));
+        Workload few = queueChoice.apply(ComparisonClients.batched(ARGOSY, "few", 8));
         List<Candidate> candidates = new ArrayList<>(candidates(name -> many, ARGOSY, SYSTEM_ARGOSY_BASELINE));
-        candidates.replaceAll(candidate -> candidate.with(many, WarmUpPolicy.ofSeconds(30, 45)));
-        candidates.add(new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15)));
-        runInterleaved(ComparisonWorkload.MANY_QUEUES, candidates, (candidate, round) -> {
-            warmUp(ComparisonWorkload.MANY_QUEUES, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
-            warmUpAndMeasureProducing(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
+        candidates.replaceAll(candidate -> candidate.with(many, WarmUpPolicy.atLeast(30)));
+        candidates.add(new Candidate(SYSTEM_ARGOSY_FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.atLeast(10)));
+        runInterleaved(row, candidates, (candidate, round) -> {
+            warmUp(row, candidate.with(batched(ARGOSY), fullWarmUp(ARGOSY)));
+            warmUpAndMeasureProducing(row, candidate, round, 8);
         });
     }
 

@@ -54,6 +54,12 @@ final class ComparisonClients {
                 .withRate(2000);
     }
 
+    static Workload pacedWithKafkasLinger(String system) {
+        return system.equals(KAFKA)
+                ? paced(KAFKA)
+                : paced(system).withOption("lingerMillis", "5").withTopic("paced-equal");
+    }
+
     static Workload singleRemotingSends() {
         return Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
     }
@@ -61,6 +67,10 @@ final class ComparisonClients {
     /** Runs Kafka's performance tools, with the same settings for every system. */
     static Workload kafkaTools(String topic) {
         return Workload.of(KAFKA, Map.of("tools", "true", "lingerMillis", "20", "batchBytes", "262144"), topic, 64);
+    }
+
+    static Workload kafkaToolsWithDefaults(String topic) {
+        return Workload.of(KAFKA, Map.of("tools", "true"), topic, 64);
     }
 
     /** Sends, consumes and acknowledges at maximum speed, with a system's own client or {@link #GRPC}. */

@@ -83,7 +83,8 @@ final class ComparisonTables {
                 displayName(other),
                 title(row),
                 describeDifference(ours.get(), theirs.get(), isLatency)
-                        + formatFailedSends(row, ComparisonResultLine.ARGOSY),
+                        + formatFailedSends(row, ComparisonResultLine.ARGOSY)
+                        + formatIncompleteWarmUp(row, ComparisonResultLine.ARGOSY, other),
                 medians));
     }
 
@@ -197,12 +198,25 @@ final class ComparisonTables {
         return failed > 0 ? format(language.selectTranslation("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed) : "";
     }
 
+    private String formatIncompleteWarmUp(ComparisonWorkload row, String... systems) {
+        boolean complete = Stream.of(systems)
+                .flatMap(system -> results.linesMatching(Kind.WARM_UP, row, system).stream())
+                .allMatch(ComparisonTables::isComplete);
+        return complete ? "" : language.selectTranslation("; warm-up incomplete", "；预热未完成");
+    }
+
+    private static boolean isComplete(ComparisonResultLine warmUp) {
+        return warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0;
+    }
+
     private String notMeasured() {
         return language.selectTranslation("not measured", "未测量");
     }
 
     private String formatMedianAndRange(ComparisonWorkload row, String system, String metric) {
-        String note = metric.equals(row.summaryMetrics().get(0)) ? formatFailedSends(row, system) : "";
+        String note = metric.equals(row.summaryMetrics().get(0))
+                ? formatFailedSends(row, system) + formatIncompleteWarmUp(row, system)
+                : "";
         return results.medianAndRange(row, system, metric)
                 .map(range -> format(
                         "%s (%s–%s)%s",
@@ -284,7 +298,7 @@ final class ComparisonTables {
         StringBuilder text = new StringBuilder();
         for (ComparisonResultLine warmUp : results.linesMatching(Kind.WARM_UP, row, system)) {
             text.append(format(
-                    warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0
+                    isComplete(warmUp)
                             ? language.selectTranslation("- %s: warmed up for %.0f s.\n", "- %s：预热 %.0f 秒。\n")
                             : language.selectTranslation(
                                     "- %s: warm-up incomplete after %.0f s.\n", "- %s：预热 %.0f 秒后仍未完成。\n"),
@@ -304,8 +318,21 @@ final class ComparisonTables {
         return switch (row) {
             case THROUGHPUT_1K -> language.selectTranslation("Batched sends, 1 KiB, 64 queues", "批量发送，1 KiB，64 个队列");
             case THROUGHPUT_100 -> language.selectTranslation("Batched sends, 100 B, 64 queues", "批量发送，100 B，64 个队列");
+            case THROUGHPUT_10 -> language.selectTranslation("Batched sends, 10 B, 64 queues", "批量发送，10 B，64 个队列");
+            case MANY_QUEUES_ANY ->
+                language.selectTranslation(
+                        "Batched sends, 1 KiB, 50,000 queues, of which the producer chooses",
+                        "批量发送，1 KiB，50,000 个队列，由生产者选择队列");
             case MANY_QUEUES ->
-                language.selectTranslation("Batched sends, 1 KiB, 50,000 queues", "批量发送，1 KiB，50,000 个队列");
+                language.selectTranslation("Batched sends, 1 KiB, 50,000 queues in turn", "批量发送，1 KiB，轮流发往 50,000 个队列");
+            case SINGLE_SENDS_10 ->
+                language.selectTranslation(
+                        "Single sends, 10 B, RocketMQ remoting client", "单条发送，10 B，RocketMQ Remoting 客户端");
+            case LATENCY_EQUAL_LINGERS ->
+                title(ComparisonWorkload.LATENCY)
+                        + language.selectTranslation(", both with a linger of 5 ms", "，双方的 linger 都是 5 ms");
+            case PRODUCER_TOOL_DEFAULTS ->
+                title(ComparisonWorkload.PRODUCER_TOOL) + language.selectTranslation(", default settings", "，默认配置");
             case SINGLE_SENDS ->
                 language.selectTranslation(
                         "Single sends, 1 KiB, RocketMQ remoting client", "单条发送，1 KiB，RocketMQ Remoting 客户端");

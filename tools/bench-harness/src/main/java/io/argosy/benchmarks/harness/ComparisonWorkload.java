@@ -23,12 +23,17 @@ enum ComparisonWorkload {
     THROUGHPUT_1K(ComparisonResultLine.KAFKA),
     THROUGHPUT_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
     THROUGHPUT_100(ComparisonResultLine.KAFKA),
+    THROUGHPUT_10(ComparisonResultLine.KAFKA),
+    MANY_QUEUES_ANY(ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES),
     MANY_QUEUES(ComparisonResultLine.SYSTEM_ARGOSY_FEW_QUEUES),
     SINGLE_SENDS(ComparisonResultLine.ROCKETMQ),
+    SINGLE_SENDS_10(ComparisonResultLine.ROCKETMQ),
     LATENCY(ComparisonResultLine.KAFKA),
+    LATENCY_EQUAL_LINGERS(ComparisonResultLine.KAFKA),
     DRAIN(ComparisonResultLine.KAFKA),
     LATENCY_DURING_DRAIN(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL(ComparisonResultLine.KAFKA),
+    PRODUCER_TOOL_DEFAULTS(ComparisonResultLine.KAFKA),
     PRODUCER_TOOL_FSYNC(ComparisonResultLine.KAFKA_FSYNC),
     CONSUMER_TOOL(ComparisonResultLine.KAFKA),
     DELAYED_THROUGHPUT(ComparisonResultLine.KAFKA),
@@ -53,7 +58,11 @@ enum ComparisonWorkload {
         return switch (this) {
             case THROUGHPUT_1K,
                     THROUGHPUT_100,
+                    THROUGHPUT_10,
+                    MANY_QUEUES_ANY,
                     MANY_QUEUES,
+                    SINGLE_SENDS_10,
+                    PRODUCER_TOOL_DEFAULTS,
                     SINGLE_SENDS,
                     THROUGHPUT_FSYNC,
                     DELAYED_THROUGHPUT,
@@ -65,6 +74,7 @@ enum ComparisonWorkload {
                     PRODUCER_TOOL_FSYNC,
                     CONSUMER_TOOL -> List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE);
             case LATENCY -> List.of(P99);
+            case LATENCY_EQUAL_LINGERS -> List.of(P99, TOTAL_CPU_PER_MESSAGE);
             case LATENCY_DURING_DRAIN -> List.of(P99, DRAIN_RATE);
             case DRAIN -> List.of(MESSAGES_PER_SECOND);
             case END_TO_END, DELAYED_END_TO_END -> List.of(P50, P99);
@@ -75,7 +85,15 @@ enum ComparisonWorkload {
     /** Returns the metrics in this workload's table of rounds. */
     List<String> columns() {
         return switch (this) {
-            case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS, THROUGHPUT_FSYNC, DELAYED_THROUGHPUT ->
+            case THROUGHPUT_1K,
+                    THROUGHPUT_100,
+                    THROUGHPUT_10,
+                    MANY_QUEUES_ANY,
+                    MANY_QUEUES,
+                    SINGLE_SENDS,
+                    SINGLE_SENDS_10,
+                    THROUGHPUT_FSYNC,
+                    DELAYED_THROUGHPUT ->
                 List.of(
                         MESSAGES_PER_SECOND,
                         TOTAL_CPU_PER_MESSAGE,
@@ -84,9 +102,9 @@ enum ComparisonWorkload {
                         FAILURES,
                         IO_WAIT,
                         EXTERNAL_CPU);
-            case LATENCY ->
+            case LATENCY, LATENCY_EQUAL_LINGERS ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, FAILURES, IO_WAIT, EXTERNAL_CPU);
-            case DRAIN, PRODUCER_TOOL, PRODUCER_TOOL_FSYNC, CONSUMER_TOOL ->
+            case DRAIN, PRODUCER_TOOL, PRODUCER_TOOL_DEFAULTS, PRODUCER_TOOL_FSYNC, CONSUMER_TOOL ->
                 List.of(MESSAGES_PER_SECOND, TOTAL_CPU_PER_MESSAGE, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
             case LATENCY_DURING_DRAIN ->
                 List.of(P99, P50, MESSAGES_PER_SECOND, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);

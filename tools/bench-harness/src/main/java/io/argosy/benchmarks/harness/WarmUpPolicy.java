@@ -14,11 +14,12 @@ import java.util.List;
 record WarmUpPolicy(int stepsMin, int stepsMax) {
 
     static final int STEP_SECONDS = 5;
+    private static final int SECONDS_MAX = 600;
 
     private static final double STABLE_CPU_DECREASE_MAX = 0.03;
 
-    static WarmUpPolicy ofSeconds(int min, int max) {
-        return new WarmUpPolicy(min / STEP_SECONDS, max / STEP_SECONDS);
+    static WarmUpPolicy atLeast(int seconds) {
+        return new WarmUpPolicy(seconds / STEP_SECONDS, SECONDS_MAX / STEP_SECONDS);
     }
 
     WarmUpPolicy scaled(double factor) {

@@ -54,7 +54,10 @@ class BrokerComparisonRunnerTest {
                 .containsOnly(
                         ComparisonWorkload.THROUGHPUT_1K,
                         ComparisonWorkload.THROUGHPUT_100,
+                        ComparisonWorkload.THROUGHPUT_10,
                         ComparisonWorkload.MANY_QUEUES,
+                        ComparisonWorkload.MANY_QUEUES_ANY,
+                        ComparisonWorkload.LATENCY_EQUAL_LINGERS,
                         ComparisonWorkload.CONSUME,
                         ComparisonWorkload.CONSUME_GRPC,
                         ComparisonWorkload.CONSUME_REMOTING,
@@ -88,6 +91,31 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
+    void noBacklogIsWrittenBetweenLatencyRounds() throws Exception {
+        run(Part.LATENCY);
+
+        assertThat(recordedSteps.lastIndexOf("PRODUCE")).isLessThan(recordedSteps.indexOf("FILL"));
+    }
+
+    @Test
+    void warmUpEndsAfterTenMinutesAndItsRowIsMarked() throws Exception {
+        kafka.cpuFactorPerRequest = 0.99;
+
+        ComparisonResults results = run(Part.CONSUME);
+
+        assertThat(results.linesMatching(Kind.WARM_UP, ComparisonWorkload.CONSUME, KAFKA))
+                .map(line -> line.figures().get(ComparisonMetricNames.SECONDS))
+                .containsExactly(600.0);
+        var tables = new ComparisonTables(results, DocumentationLanguage.ENGLISH);
+        for (String table : List.of(tables.formatSummaryTable(), tables.formatReadmeTable())) {
+            assertThat(table.lines().filter(line -> line.contains("; warm-up incomplete")))
+                    .singleElement()
+                    .asString()
+                    .contains("| Kafka |");
+        }
+    }
+
+    @Test
     void runningClustersStopBeforeTheDelayStarts() throws Exception {
         run(Part.DELAY, Part.CONSUME);
 
@@ -99,6 +127,7 @@ class BrokerComparisonRunnerTest {
         run(Part.REMOTING);
 
         assertThat(lines)
+                .filteredOn(line -> line.row() == ComparisonWorkload.SINGLE_SENDS)
                 .extracting(line -> line.system() + " " + line.round())
                 .startsWith("argosy 0", "rocketmq 0", "argosy 1", "rocketmq 1", "argosy 2", "rocketmq 2")
                 .hasSize(12);
@@ -239,6 +268,7 @@ class BrokerComparisonRunnerTest {
         private final Set<Workload> warmedWorkloads = new HashSet<>();
         private boolean failing;
         private int requests;
+        private double cpuFactorPerRequest = 1;
         private List<String> lastCommand = List.of();
 
         @Override
@@ -265,7 +295,7 @@ class BrokerComparisonRunnerTest {
             }
             return Map.of(
                     ComparisonMetricNames.TOTAL_CPU_PER_MESSAGE,
-                    10.0,
+                    10 * Math.pow(cpuFactorPerRequest, requests),
                     ComparisonMetricNames.MESSAGES,
                     1000.0,
                     ComparisonMetricNames.MESSAGES_PER_SECOND,
