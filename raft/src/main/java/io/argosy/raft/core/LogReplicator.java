@@ -357,7 +357,7 @@ final class LogReplicator {
         if (peer.state != ReplicationState.REPLICATE || peer.nextIndex < log.firstCachedIndex()) {
             return false;
         }
-        boolean deferred = nowNanos - peer.entriesSentAtNanos < config.appendIntervalNanos()
+        boolean deferred = nowNanos - peer.appendIntervalEndNanos < 0
                 && (peer.inflight.bytes() >= BUSY_INFLIGHT_BYTES || !isInFastestQuorum(peer))
                 && !fillsAppend(peer.nextIndex);
         hasDeferredEntries |= deferred;
@@ -366,7 +366,7 @@ final class LogReplicator {
 
     private boolean fillsAppend(long fromIndex) {
         List<LogEntry> batch = batchStartingAt(fromIndex);
-        return fromIndex + batch.size() <= log.lastIndex();
+        return fromIndex + batch.size() <= log.lastIndex() || batch.get(0).frameBytes() >= config.batchBytesMax();
     }
 
     /** Returns whether the peer is one of the voters that are furthest ahead and form a majority with this leader. */
@@ -448,7 +448,7 @@ final class LogReplicator {
         }
         peer.nextIndex += entries.size();
         peer.inflight.add(peer.nextIndex - 1, sizeBytes);
-        peer.entriesSentAtNanos = nowNanos;
+        peer.appendIntervalEndNanos = nowNanos + config.appendIntervalNanos();
     }
 
     private void send(PeerProgress peer, long term, long commitIndex, long prev, List<LogEntry> entries) {

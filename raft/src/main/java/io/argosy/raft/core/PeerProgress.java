@@ -44,8 +44,8 @@ final class PeerProgress {
     long matchedAtNanos;
 
     long nextIndex = 1;
-    /** When the leader last sent entries in state REPLICATE. */
-    long entriesSentAtNanos;
+    /** When the append interval ends that began with the last append to the peer. */
+    long appendIntervalEndNanos;
     /**
      * Whether the peer has accepted an append on the current stream. This decides what it means if the peer rejects an
      * index that it acknowledged earlier. While this is false, the peer has lost entries (R36). Once it is true, the
@@ -139,5 +139,6 @@ final class PeerProgress {
         emptyAppendDue = false;
         pendingDiskReadStartIndex = 0;
         lastProgressNanos = nowNanos;
+        appendIntervalEndNanos = nowNanos;
     }
 }

@@ -42,6 +42,7 @@ final class RaftLogWriter implements SteppedWorker {
     private static final Logger log = LoggerFactory.getLogger(RaftLogWriter.class);
 
     private static final long BATCH_BYTES_MAX = 4 << 20;
+    private static final long FULL_BELOW_BYTES = 1 << 20;
     private static final long BACKGROUND_FSYNC_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /**
      * With asynchronous flush, an fsync normally runs every 100 ms. It runs earlier once this many bytes are unsynced,
@@ -250,9 +251,10 @@ final class RaftLogWriter implements SteppedWorker {
                 : Optional.of("disk full: " + Math.max(0, writable) + " bytes may still be written to the log");
     }
 
-    /** Returns whether the log has too little space left for a maximum-size append request (R35). */
+    /** Returns whether the log has too little space left for a large append request (R35). */
     boolean isFull() {
-        return proposalRejectionReason(config.limits().batchBytesMax()).isPresent();
+        return proposalRejectionReason(Math.min(config.limits().batchBytesMax(), FULL_BELOW_BYTES))
+                .isPresent();
     }
 
     /** Stops the writer once all queued tasks are done. */

@@ -109,6 +109,15 @@ class AppendIntervalTest {
         assertThat(entryCountsSentTo(TWO)).containsExactly(2);
     }
 
+    @Test
+    void entryThatFillsAnAppendAloneNeverWaits() {
+        propose(BATCH_BYTES);
+        propose(BATCH_BYTES);
+
+        assertThat(entryCountsSentTo(TWO)).containsExactly(1, 1);
+        assertThat(entryCountsSentTo(THREE)).containsExactly(1, 1);
+    }
+
     private void propose(int bytes) {
         assertThat(leader.propose(bytes)).isInstanceOf(RaftCore.ProposalDecision.Accepted.class);
         leader.runUntilIdle();

@@ -46,7 +46,8 @@ final class RaftCoreFixture {
     final List<LogRead> logReads = new ArrayList<>();
     final List<RoleChangeReason> roleChangeReasons = new ArrayList<>();
     long applyIndex;
-    private long nowNanos = 1_000 * MILLI;
+    /** Negative, as {@link System#nanoTime} can be. */
+    private long nowNanos = -1_000_000 * MILLI;
 
     RaftCoreFixture(RaftCoreConfig config, RestoredRaftState restored) {
         self = config.self();
