@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads a session's next response from a backlog while the client processes the last one (ADR 85). It only replaces
- * reads: the next fetch still checks its leadership, permissions and offsets. Thread-safe, and never blocks a fetch.
+ * reads: the next fetch still checks its leadership, permissions and offsets. Thread-safe.
  */
 final class FetchReadAhead {
 
@@ -46,11 +46,13 @@ final class FetchReadAhead {
 
     // Guarded by this. Memory is released without the lock, because that can resume other requests.
     private final Map<Position, Loaded> loaded = new HashMap<>();
-    /** Rises when a fetch starts and when the batches expire, and thereby ends the running read-ahead. */
+    /** Rises whenever batches are released, so that an earlier pass cannot add any afterwards. */
     private long generation;
     /** Present from a response until the next fetch or the expiry. */
     private Optional<MonotonicScheduler.Handle> expiry = Optional.empty();
 
+    private int runningReadCount;
+    private Optional<Runnable> afterRead = Optional.empty();
     private boolean clientIsPrompt;
     private boolean closed;
 
@@ -60,10 +62,24 @@ final class FetchReadAhead {
         this.timers = timers;
     }
 
-    /** Stops reading, because a fetch has arrived. It must be followed by {@link #start} or {@link #discard}. */
-    synchronized void stop() {
-        generation++;
-        clientIsPrompt = expiry.isPresent();
+    /**
+     * Stops reading, because a fetch has arrived. The fetch must end with {@link #start} or {@link #discard}.
+     *
+     * @param startFetch runs once the queue that is being read is loaded, so that the fetch does not read it again
+     */
+    void stop(Runnable startFetch) {
+        synchronized (this) {
+            clientIsPrompt = expiry.isPresent();
+            cancelExpiry();
+            if (runningReadCount > 0) {
+                afterRead = Optional.of(startFetch);
+                return;
+            }
+        }
+        startFetch.run();
+    }
+
+    private void cancelExpiry() {
         expiry.ifPresent(MonotonicScheduler.Handle::cancel);
         expiry = Optional.empty();
     }
@@ -106,10 +122,10 @@ final class FetchReadAhead {
 
     private void expire(long started) {
         synchronized (this) {
-            if (generation != started) {
+            if (generation != started || expiry.isEmpty()) {
                 return;
             }
-            stop();
+            expiry = Optional.empty();
         }
         discard();
     }
@@ -121,7 +137,7 @@ final class FetchReadAhead {
     void close() {
         synchronized (this) {
             closed = true;
-            stop();
+            cancelExpiry();
         }
         discard();
     }
@@ -129,9 +145,30 @@ final class FetchReadAhead {
     private void release(Predicate<Position> isUnwanted) {
         List<Loaded> unwanted = new ArrayList<>();
         synchronized (this) {
+            generation++;
             loaded.entrySet().removeIf(each -> isUnwanted.test(each.getKey()) && unwanted.add(each.getValue()));
         }
         unwanted.forEach(each -> each.copy.release());
+    }
+
+    private synchronized boolean tryBeginRead(long started) {
+        boolean allowed = generation == started && expiry.isPresent();
+        runningReadCount += allowed ? 1 : 0;
+        return allowed;
+    }
+
+    private synchronized boolean tryKeep(long started, Selection selection, Loaded batches) {
+        return generation == started && loaded.putIfAbsent(Position.of(selection), batches) == null;
+    }
+
+    private void endRead() {
+        Optional<Runnable> waiting;
+        synchronized (this) {
+            runningReadCount--;
+            waiting = afterRead;
+            afterRead = Optional.empty();
+        }
+        waiting.ifPresent(Runnable::run);
     }
 
     /** The reads between two fetches. Each task reads one queue, so that other sessions get the thread. */
@@ -152,15 +189,17 @@ final class FetchReadAhead {
 
         @Override
         public void run() {
+            if (!remaining.hasNext() || readCount++ >= RecordFetch.COSTLY_READS_MAX || !tryBeginRead(startGeneration)) {
+                return;
+            }
             try {
-                if (remaining.hasNext()
-                        && readCount++ < RecordFetch.COSTLY_READS_MAX
-                        && isCurrent()
-                        && read(remaining.next())) {
+                if (read(remaining.next())) {
                     reader.execute(this);
                 }
             } catch (RuntimeException e) {
                 log.debug("cannot read ahead; the next fetch repeats the read and reports its error", e);
+            } finally {
+                endRead();
             }
         }
 
@@ -185,7 +224,8 @@ final class FetchReadAhead {
             }
             read.recordSent(batches.get().endOffset() - next.offset());
             remainingBytes -= batches.get().sizeBytes();
-            boolean kept = keep(
+            boolean kept = tryKeep(
+                    startGeneration,
                     next,
                     new Loaded(
                             copy.get(), batches.get().sizeBytes(), batches.get().endOffset()));
@@ -193,18 +233,6 @@ final class FetchReadAhead {
                 copy.get().release();
             }
             return kept;
-        }
-
-        private boolean isCurrent() {
-            synchronized (FetchReadAhead.this) {
-                return generation == startGeneration;
-            }
-        }
-
-        private boolean keep(Selection selection, Loaded batches) {
-            synchronized (FetchReadAhead.this) {
-                return isCurrent() && loaded.putIfAbsent(Position.of(selection), batches) == null;
-            }
         }
     }
 }

@@ -110,11 +110,10 @@ public final class RecordReadService implements RecordReader {
 
         @Override
         public Runnable fetch(Caller caller, Request request, Sink sink, Completion<List<QueueResult>> completion) {
-            readAhead.stop();
             RecordFetch fetch = new RecordFetch(RecordReadService.this, this, caller, request, sink, completion);
             currentFetch = Optional.of(fetch);
             completion.onCancel(fetch::wake);
-            fetch.wake();
+            readAhead.stop(fetch::wake);
             return fetch::stopWaiting;
         }
 

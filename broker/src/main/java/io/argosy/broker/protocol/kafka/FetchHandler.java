@@ -33,8 +33,8 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
     /** A response may use an eighth of the free response memory. */
     private static final int FREE_MEMORY_DIVISOR = 8;
 
-    /** Reading ahead stops when half of the response memory is in use. */
-    private static final int READ_AHEAD_MEMORY_DIVISOR = 2;
+    /** Reading ahead stops when a quarter of the response memory is in use, which is half of what one user may take. */
+    private static final int READ_AHEAD_MEMORY_DIVISOR = 4;
 
     /** The reader of kafka-go ignores the control flag, and uses no later version. */
     private static final int LAST_VERSION_WITH_HIDDEN_MARKERS = 10;
@@ -168,11 +168,14 @@ final class FetchHandler extends ReadCall<Fetch.Response, QueueResult> implement
         @Override
         public Optional<RecordReader.CopiedBatches> copy(List<FetchedRecordBatch> batches, int sizeBytes) {
             ByteBuf buffer = call.allocator().directBuffer(sizeBytes, sizeBytes);
-            if (!budget.tryReserve(sizeBytes)) {
+            try {
+                long count = write(batches, Long.MAX_VALUE, buffer);
+                return budget.tryReserve(sizeBytes)
+                        ? Optional.of(new Copy(buffer.retain(), count, budget))
+                        : Optional.empty();
+            } finally {
                 buffer.release();
-                return Optional.empty();
             }
-            return Optional.of(new Copy(buffer, write(batches, Long.MAX_VALUE, buffer), budget));
         }
 
         @Override

@@ -62,6 +62,20 @@ class FetchReadAheadTest {
     }
 
     @Test
+    void fetchThatArrivesDuringAReadUsesItsResult() {
+        fetch(0);
+        List<RecordReadFixture.FetchCall> early = new ArrayList<>();
+        broker.onCopy = () -> {
+            broker.onCopy = () -> {};
+            early.add(broker.fetch(queueAt(0, 2), queueAt(1, 2)));
+        };
+        fetch(1);
+
+        assertThat(early.get(0).outcome()).isEqualTo("2c|2c");
+        assertThat(broker.usedCopyCount).isOne();
+    }
+
+    @Test
     void seekAndRemovedQueueReleaseTheirBatches() {
         readAheadAtOffset2();
 
