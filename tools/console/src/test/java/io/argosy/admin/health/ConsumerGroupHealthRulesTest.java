@@ -412,6 +412,6 @@ class ConsumerGroupHealthRulesTest {
 
         assertThat(issueKinds(withRates(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
         assertThat(explain(withRates(0, 0)).get(1).suggestedFix()).endsWith(" orders 2 7");
-        assertThat(explain(withRates(0, 0)).get(2).suggestedFix()).endsWith(" orders 'region = '\\''eu'\\'''");
+        assertThat(explain(withRates(0, 0)).get(2).suggestedFix()).endsWith(" orders \"region = 'eu'\"");
     }
 }
