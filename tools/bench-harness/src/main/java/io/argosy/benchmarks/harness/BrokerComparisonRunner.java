@@ -348,10 +348,12 @@ final class BrokerComparisonRunner {
         });
         ComparisonWorkload equal = ComparisonWorkload.LATENCY_EQUAL_LINGERS;
         runInterleaved(equal, candidates, (candidate, round) -> {
+            warmUp(equal, candidateWithBatchedWorkload(candidate.name));
             Workload workload = ComparisonClients.pacedWithKafkasLinger(candidate.name);
             warmUpAndMeasureProducing(equal, candidate.with(workload, SHORT_WARM_UP), round, 6);
         });
         runInterleaved(ComparisonWorkload.DRAIN, candidates, (candidate, round) -> {
+            warmUp(ComparisonWorkload.DRAIN, candidateWithBatchedWorkload(candidate.name));
             Workload batched = batched(candidate.name);
             measureDrain(candidate, Workload.of(batched.driver(), batched.options(), "backlog" + round, 4), round);
         });

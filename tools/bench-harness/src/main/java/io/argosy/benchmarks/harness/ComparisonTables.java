@@ -321,7 +321,7 @@ final class ComparisonTables {
             case THROUGHPUT_10 -> language.selectTranslation("Batched sends, 10 B, 64 queues", "批量发送，10 B，64 个队列");
             case MANY_QUEUES_ANY ->
                 language.selectTranslation(
-                        "Batched sends, 1 KiB, 50,000 queues, of which the producer chooses",
+                        "Batched sends, 1 KiB, 50,000 queues, chosen by the producer",
                         "批量发送，1 KiB，50,000 个队列，由生产者选择队列");
             case MANY_QUEUES ->
                 language.selectTranslation("Batched sends, 1 KiB, 50,000 queues in turn", "批量发送，1 KiB，轮流发往 50,000 个队列");
