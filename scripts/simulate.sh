@@ -104,6 +104,6 @@ else
   java=$(jdk_java) classes=$(test_classpath $module)
 fi
 
-exec "$java" -XX:+UseSerialGC -Xmx1g -Xmn500m -Dsim.log=$level -Dsim.state="$state" \
+exec "$java" -ea:io.argosy... -XX:+UseSerialGC -Xmx1g -Xmn500m -Dsim.log=$level -Dsim.state="$state" \
   -Dsim.command="$command --state $state" -Dlogback.configurationFile=logback-simulate.xml \
   -cp "$classes" $main "${options[@]}"

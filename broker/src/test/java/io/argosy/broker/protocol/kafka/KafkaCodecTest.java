@@ -11,7 +11,6 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.buffer.UnpooledByteBufAllocator;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -214,8 +213,7 @@ class KafkaCodecTest {
                     .doesNotContain("ndex=0");
             assertThat(encode(api, version, 1, response)).contains("002a");
             for (int length = 128; length < frame.length; length += 1 + length / 16) {
-                assertThat(RequestDecoder.decode(
-                                        api, ByteBuffer.wrap(Arrays.copyOfRange(frame, Integer.BYTES, length)), true)
+                assertThat(RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, length), true)
                                 .exceededLimit())
                         .isPresent();
             }
@@ -232,17 +230,16 @@ class KafkaCodecTest {
     }
 
     private static <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] frame) {
-        return RequestDecoder.decode(
-                api, ByteBuffer.wrap(Arrays.copyOfRange(frame, Integer.BYTES, frame.length)), false);
+        return RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, frame.length), false);
     }
 
     /** Decodes the bytes that follow a null client ID. */
     private static <Q> RequestDecoder.Decoded<Q> decodeHex(KafkaApi<Q, ?> api, int version, String rest) {
         return RequestDecoder.decode(
                 api,
-                ByteBuffer.wrap(HexFormat.of()
+                HexFormat.of()
                         .parseHex(String.format(Locale.ROOT, "%04x%04x00000001ffff", api.key, version)
-                                + rest.replace(" ", ""))),
+                                + rest.replace(" ", "")),
                 false);
     }
 
