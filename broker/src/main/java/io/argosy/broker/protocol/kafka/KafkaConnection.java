@@ -19,7 +19,6 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -368,7 +367,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter implements NonG
             return largeRequest.decode(api, bytes);
         }
         if (!login.expectsRawToken()) {
-            return RequestDecoder.decode(api, ByteBuffer.wrap(bytes, 0, frame.keptBytes), frame.truncated);
+            return RequestDecoder.decode(api, bytes, frame.keptBytes, frame.truncated);
         }
         Q token = api.requestClass.cast(new SaslAuthenticate.Request(ByteString.copyFrom(bytes)));
         return new RequestDecoder.Decoded<>(0, 0, "", token, bytes.length, false, Optional.empty());

@@ -58,22 +58,22 @@ final class RequestDecoder {
     /** Once this is present, nothing more is read, and all further values are empty. */
     private Optional<String> exceededLimit = Optional.empty();
 
-    private RequestDecoder(ByteBuffer frame, boolean truncated) {
+    private RequestDecoder(byte[] frame, int sizeBytes, boolean truncated) {
         this.truncated = truncated;
-        this.frame = frame.array();
-        this.in = frame;
+        this.frame = frame;
+        this.in = ByteBuffer.wrap(frame, 0, sizeBytes);
     }
 
     /**
      * Decodes a frame without its size. Like Kafka, it ignores bytes after the last field, which some clients send.
      *
-     * @param frame the start of an array, whose bytes beyond the limit are never read
+     * @param sizeBytes the length of the frame; the rest of the array is never read
      * @param truncated whether these bytes are only the start of an oversized frame
      * @throws InvalidFrameException if the frame is malformed
      */
-    static <Q> Decoded<Q> decode(KafkaApi<Q, ?> api, ByteBuffer frame, boolean truncated) {
+    static <Q> Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] frame, int sizeBytes, boolean truncated) {
         try {
-            return new RequestDecoder(frame, truncated).readRequest(api);
+            return new RequestDecoder(frame, sizeBytes, truncated).readRequest(api);
         } catch (BufferUnderflowException e) {
             throw new InvalidFrameException("the request ends before its last field");
         }

@@ -112,7 +112,7 @@ class FetchReadAheadTest {
 
     @Test
     void scarceMemoryPreventsReadingAhead() {
-        broker.spareMemoryBytes = BATCH_BYTES - 1;
+        broker.spareMemoryBytes = BATCH_BYTES - 1L;
         fetch(0);
         fetch(1);
 

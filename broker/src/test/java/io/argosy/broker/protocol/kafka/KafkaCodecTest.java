@@ -213,7 +213,11 @@ class KafkaCodecTest {
                     .doesNotContain("ndex=0");
             assertThat(encode(api, version, 1, response)).contains("002a");
             for (int length = 128; length < frame.length; length += 1 + length / 16) {
-                assertThat(RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, length), true)
+                assertThat(RequestDecoder.decode(
+                                        api,
+                                        Arrays.copyOfRange(frame, Integer.BYTES, frame.length),
+                                        length - Integer.BYTES,
+                                        true)
                                 .exceededLimit())
                         .isPresent();
             }
@@ -230,17 +234,15 @@ class KafkaCodecTest {
     }
 
     private static <Q> RequestDecoder.Decoded<Q> decode(KafkaApi<Q, ?> api, byte[] frame) {
-        return RequestDecoder.decode(api, Arrays.copyOfRange(frame, Integer.BYTES, frame.length), false);
+        byte[] body = Arrays.copyOfRange(frame, Integer.BYTES, frame.length);
+        return RequestDecoder.decode(api, body, body.length, false);
     }
 
     /** Decodes the bytes that follow a null client ID. */
     private static <Q> RequestDecoder.Decoded<Q> decodeHex(KafkaApi<Q, ?> api, int version, String rest) {
-        return RequestDecoder.decode(
-                api,
-                HexFormat.of()
-                        .parseHex(String.format(Locale.ROOT, "%04x%04x00000001ffff", api.key, version)
-                                + rest.replace(" ", "")),
-                false);
+        byte[] frame = HexFormat.of()
+                .parseHex(String.format(Locale.ROOT, "%04x%04x00000001ffff", api.key, version) + rest.replace(" ", ""));
+        return RequestDecoder.decode(api, frame, frame.length, false);
     }
 
     private static <R> String encode(KafkaApi<?, R> api, int version, int correlationId, R response) {
