@@ -204,13 +204,8 @@ final class BrokerComparisonRunner {
     }
 
     private static WarmUpPolicy fullWarmUp(String name) {
-        return switch (name) {
-            case KAFKA, KAFKA_FSYNC -> WarmUpPolicy.atLeast(180);
-            case ROCKETMQ, ROCKETMQ_PROXY -> WarmUpPolicy.atLeast(130);
-            // Erlang compiles code when it loads it.
-            case RABBITMQ -> SHORT_WARM_UP;
-            default -> WarmUpPolicy.atLeast(80);
-        };
+        // Erlang compiles code when it loads it.
+        return name.equals(RABBITMQ) ? SHORT_WARM_UP : WarmUpPolicy.atLeast(180);
     }
 
     /** Returns the workload of batched 1 KiB messages, which is also the first warm-up for other send workloads. */
