@@ -201,7 +201,9 @@ public enum Feature {
     /** A lease stores its push consumer's assignment. Older replicas announce other assignments. */
     LEASE_ASSIGNMENTS(21, "early redelivery of lost deliveries to RocketMQ push consumers"),
     /** Restores and forced recoveries are stored and remove Kafka members, and Kafka commits store their epoch. */
-    RESTORE_POINTS(21, "consumers keep running through restores and forced recoveries");
+    RESTORE_POINTS(21, "consumers keep running through restores and forced recoveries"),
+    /** Each queue has a stored start offset, and retained messages move from the log to history files before a trim. */
+    HISTORY_FILES(21, "retention per topic, truncation and history files");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;
