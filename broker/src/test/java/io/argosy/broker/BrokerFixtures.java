@@ -6,6 +6,7 @@ import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
@@ -74,6 +75,7 @@ public final class BrokerFixtures {
                 0,
                 0,
                 MessagePolicy.NONE,
-                /* pinned= */ false);
+                /* pinned= */ false,
+                RetentionSizeLimit.NONE);
     }
 }

@@ -10,11 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The isolated namespaces, and their limits for the sum of their topics' reserves.
+ * The isolated namespaces, and their limits for the sum of their topics' reserves and for their stored messages.
  *
- * @param limits the limit in bytes of each namespace that has one
+ * @param limits the limit for reserves, in bytes, of each namespace that has one
+ * @param storageLimits the limit for stored messages, in bytes, of each namespace that has one
  */
-public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits) {
+public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits, Map<String, Long> storageLimits) {
 
     private static final Logger log = LoggerFactory.getLogger(NamespaceReserves.class);
 
@@ -23,6 +24,12 @@ public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits)
 
     public NamespaceReserves {
         limits = Map.copyOf(limits);
+        storageLimits = Map.copyOf(storageLimits);
+    }
+
+    /** Creates namespaces without storage limits. */
+    public NamespaceReserves(Namespaces namespaces, Map<String, Long> limits) {
+        this(namespaces, limits, Map.of());
     }
 
     /** Reads the cluster settings. Unreadable settings count as having no namespaces. */
@@ -36,11 +43,23 @@ public record NamespaceReserves(Namespaces namespaces, Map<String, Long> limits)
     }
 
     public static NamespaceReserves of(ClusterSettings settings) {
-        return new NamespaceReserves(Namespaces.of(settings.getNamespacesList()), settings.getNamespaceReservesMap());
+        return new NamespaceReserves(
+                Namespaces.of(settings.getNamespacesList()),
+                settings.getNamespaceReservesMap(),
+                settings.getNamespaceStorageLimitsMap());
     }
 
     /** Returns the limit of the topic's namespace, or {@link TopicReserve#UNLIMITED} if there is none. */
     public long limitBytes(String topic) {
         return limits.getOrDefault(namespaces.isolatedNamespaceOf(topic), TopicReserve.UNLIMITED);
+    }
+
+    /** Returns the most bytes that the namespace's topics may keep, or {@link Long#MAX_VALUE} if there is no limit. */
+    public long storageLimitBytes(String namespace) {
+        return storageLimits.getOrDefault(namespace, Long.MAX_VALUE);
+    }
+
+    public boolean hasStorageLimits() {
+        return !storageLimits.isEmpty();
     }
 }

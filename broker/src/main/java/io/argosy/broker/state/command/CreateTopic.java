@@ -12,6 +12,7 @@ import java.util.OptionalInt;
  * @param retention the minimum time for which messages are retained
  * @param changedMillis the modification time of the settings, see {@link SettingsTimestamp}; nonzero from feature level 9 on
  * @param reserve the topic's reserve; present only from feature level 16 on
+ * @param sizeLimit the size limit of each queue; present only from feature level 21 on
  */
 public record CreateTopic(
         long timestampMillis,
@@ -22,7 +23,8 @@ public record CreateTopic(
         TopicType type,
         long changedMillis,
         Optional<TopicReserve> reserve,
-        MessagePolicy messagePolicy)
+        MessagePolicy messagePolicy,
+        Optional<RetentionSizeLimit> sizeLimit)
         implements Command {
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
@@ -70,6 +72,30 @@ public record CreateTopic(
                 MessagePolicy.NONE);
     }
 
+    /** Creates the command for a topic without a size limit. */
+    public CreateTopic(
+            long timestampMillis,
+            String name,
+            int queueCount,
+            Duration retention,
+            FullLogPolicy whenFull,
+            TopicType type,
+            long changedMillis,
+            Optional<TopicReserve> reserve,
+            MessagePolicy messagePolicy) {
+        this(
+                timestampMillis,
+                name,
+                queueCount,
+                retention,
+                whenFull,
+                type,
+                changedMillis,
+                reserve,
+                messagePolicy,
+                Optional.empty());
+    }
+
     public CreateTopic {
         if (queueCount < 1 || queueCount > QUEUE_COUNT_MAX) {
             throw new IllegalArgumentException(
@@ -92,6 +118,7 @@ public record CreateTopic(
                 && type == TopicType.NORMAL
                 && changedMillis == 0
                 && reserve.isEmpty()
+                && sizeLimit.isEmpty()
                 && messagePolicy.equals(MessagePolicy.NONE);
         byte[] settings = plain ? new byte[0] : settings().encode();
         ByteBuffer payload = CommandCodec.allocate(
@@ -110,6 +137,7 @@ public record CreateTopic(
                         OptionalInt.empty(),
                         changedMillis)
                 .withReserve(reserve)
+                .withSizeLimit(sizeLimit)
                 .withMessagePolicy(messagePolicy);
     }
 
@@ -134,7 +162,8 @@ public record CreateTopic(
                             said.type().orElse(TopicType.NORMAL),
                             said.changedMillis(),
                             said.reserve(),
-                            said.messagePolicy());
+                            said.messagePolicy(),
+                            said.sizeLimit());
                 });
     }
 }

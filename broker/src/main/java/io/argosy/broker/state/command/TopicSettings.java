@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  *  4  permission (1), {@link TopicPermission}
  *  5  queue count (4)
  *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
- *  7  modification time of 1, 2, 4 or 10 to 12 (8), {@link SettingsTimestamp}; from feature level 9 on
+ *  7  modification time of 1, 2, 4, 10 to 12 or 14 (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
  *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
@@ -26,6 +26,8 @@ import java.util.OptionalInt;
  * 11  default time to live in milliseconds (8), {@link MessagePolicy}; from feature level 18 on
  * 12  deduplication window in milliseconds (8); from feature level 18 on
  * 13  whether the topic is pinned to this broker group (1); from feature level 19 on
+ * 14  size limit of each queue (8), end of its grace period (8) and the previous limit (8), {@link RetentionSizeLimit};
+ *     from feature level 21 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
@@ -41,7 +43,8 @@ public record TopicSettings(
         RetentionGracePeriod retentionGracePeriod,
         Optional<TopicReserve> reserve,
         MessagePolicy messagePolicy,
-        Optional<Boolean> pinned) {
+        Optional<Boolean> pinned,
+        Optional<RetentionSizeLimit> sizeLimit) {
 
     /** Pins a topic, and changes nothing else. */
     public static final TopicSettings PIN = new TopicSettings(
@@ -66,11 +69,13 @@ public record TopicSettings(
     private static final byte TTL_TAG = 11;
     private static final byte DEDUP_WINDOW_TAG = 12;
     private static final byte PINNED_TAG = 13;
+    private static final byte SIZE_LIMIT_TAG = 14;
     private static final int ENCODED_BYTES_MAX = 160;
 
     /**
-     * Orders settings by modification time. On a tie, the longer retention wins. The reserve and the message policy are
-     * compared last, so that the order of settings without them is the same as in older versions.
+     * Orders settings by modification time. On a tie, the longer retention wins. The reserve, the message policy and
+     * the size limit are compared last, so that the order of settings without them is the same as in older versions. A
+     * size limit wins over none, because a broker group at a lower feature level copies the time but not the limit.
      */
     private static final Comparator<TopicSettings> BY_CHANGE_TIME = Comparator.comparingLong(
                     TopicSettings::changedMillis)
@@ -79,10 +84,15 @@ public record TopicSettings(
                     settings -> settings.withRetentionGracePeriod(RetentionGracePeriod.NONE)
                             .withReserve(Optional.empty())
                             .withMessagePolicy(MessagePolicy.NONE)
+                            .withSizeLimit(Optional.empty())
                             .encode(),
                     Arrays::compare)
             .thenComparingLong(settings -> settings.reserveBytesOr(0))
-            .thenComparing(TopicSettings::messagePolicy, MessagePolicy.ORDER);
+            .thenComparing(TopicSettings::messagePolicy, MessagePolicy.ORDER)
+            .thenComparingLong(settings -> settings.sizeLimit
+                    .filter(limit -> !limit.equals(RetentionSizeLimit.NONE))
+                    .map(RetentionSizeLimit::bytes)
+                    .orElse(0L));
 
     /** Creates settings without a grace period, so that even a shortened retention applies immediately. */
     public TopicSettings(
@@ -105,6 +115,7 @@ public record TopicSettings(
                 RetentionGracePeriod.NONE,
                 Optional.empty(),
                 MessagePolicy.NONE,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -129,31 +140,37 @@ public record TopicSettings(
                 && restorableUntilMillis == 0
                 && reserve.isEmpty()
                 && pinned.isEmpty()
+                && sizeLimit.isEmpty()
                 && messagePolicy.equals(MessagePolicy.NONE)
                 && retentionGracePeriod.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
-        return copyWith(millis, retentionGracePeriod, reserve, messagePolicy, pinned);
+        return copyWith(millis, retentionGracePeriod, reserve, messagePolicy, pinned, sizeLimit);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings withRetentionGracePeriod(RetentionGracePeriod old) {
-        return copyWith(changedMillis, old, reserve, messagePolicy, pinned);
+        return copyWith(changedMillis, old, reserve, messagePolicy, pinned, sizeLimit);
     }
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
-        return copyWith(changedMillis, retentionGracePeriod, other, messagePolicy, pinned);
+        return copyWith(changedMillis, retentionGracePeriod, other, messagePolicy, pinned, sizeLimit);
     }
 
     public TopicSettings withMessagePolicy(MessagePolicy policy) {
-        return copyWith(changedMillis, retentionGracePeriod, reserve, policy, pinned);
+        return copyWith(changedMillis, retentionGracePeriod, reserve, policy, pinned, sizeLimit);
     }
 
     public TopicSettings withPinned(Optional<Boolean> other) {
-        return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, other);
+        return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, other, sizeLimit);
+    }
+
+    /** Returns these settings with another size limit. An empty value leaves the topic's limit unchanged. */
+    public TopicSettings withSizeLimit(Optional<RetentionSizeLimit> other) {
+        return copyWith(changedMillis, retentionGracePeriod, reserve, messagePolicy, pinned, other);
     }
 
     private TopicSettings copyWith(
@@ -161,7 +178,8 @@ public record TopicSettings(
             RetentionGracePeriod newGrace,
             Optional<TopicReserve> newReserve,
             MessagePolicy newPolicy,
-            Optional<Boolean> newPinned) {
+            Optional<Boolean> newPinned,
+            Optional<RetentionSizeLimit> newSizeLimit) {
         return new TopicSettings(
                 whenFull,
                 retention,
@@ -174,7 +192,8 @@ public record TopicSettings(
                 newGrace,
                 newReserve,
                 newPolicy,
-                newPinned);
+                newPinned,
+                newSizeLimit);
     }
 
     /** Returns the size of the reserve, or the given size if these settings do not specify one. */
@@ -183,21 +202,22 @@ public record TopicSettings(
     }
 
     /**
-     * Returns whether these settings include the retention, the permission, the full-log policy, the reserve or the
-     * message policy. Those are synchronized between the broker groups that host the topic.
+     * Returns whether these settings include the retention, the size limit, the permission, the full-log policy, the
+     * reserve or the message policy. Those are synchronized between the broker groups that host the topic.
      */
     public boolean hasClusterWideSettings() {
         return whenFull.isPresent()
                 || retention.isPresent()
                 || permission.isPresent()
                 || reserve.isPresent()
+                || sizeLimit.isPresent()
                 || !messagePolicy.equals(MessagePolicy.NONE);
     }
 
     /**
      * Returns whether these settings win over the given ones when broker groups synchronize a topic's settings. Both
-     * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve
-     * and message policy.
+     * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve,
+     * message policy and size limit.
      */
     public boolean isNewerThan(TopicSettings other) {
         return BY_CHANGE_TIME.compare(this, other) > 0;
@@ -232,6 +252,10 @@ public record TopicSettings(
                 .dedupWindow()
                 .ifPresent(value -> addAttribute(bytes, DEDUP_WINDOW_TAG, 8).putLong(value.toMillis()));
         pinned.ifPresent(value -> addAttribute(bytes, PINNED_TAG, 1).put((byte) (value ? 1 : 0)));
+        sizeLimit.ifPresent(value -> addAttribute(bytes, SIZE_LIMIT_TAG, 24)
+                .putLong(value.bytes())
+                .putLong(value.graceUntilMillis())
+                .putLong(value.previousBytes()));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -259,6 +283,7 @@ public record TopicSettings(
         Optional<Duration> ttl = Optional.empty();
         Optional<Duration> dedupWindow = Optional.empty();
         Optional<Boolean> pinned = Optional.empty();
+        Optional<RetentionSizeLimit> sizeLimit = Optional.empty();
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
@@ -288,6 +313,8 @@ public record TopicSettings(
                 dedupWindow = Optional.of(Duration.ofMillis(source.getLong()));
             } else if (id == PINNED_TAG && length == 1) {
                 pinned = Optional.of(source.get() != 0);
+            } else if (id == SIZE_LIMIT_TAG && length == 24) {
+                sizeLimit = Optional.of(new RetentionSizeLimit(source.getLong(), source.getLong(), source.getLong()));
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }
@@ -304,6 +331,7 @@ public record TopicSettings(
                 old,
                 reserve,
                 new MessagePolicy(ttl, dedupWindow),
-                pinned);
+                pinned,
+                sizeLimit);
     }
 }

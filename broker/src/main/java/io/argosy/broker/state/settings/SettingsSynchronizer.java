@@ -9,7 +9,9 @@ import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -60,8 +62,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
         Stream<Map.Entry<String, Command>> ofTopics = topics.topicsToSync().stream()
                 .map(topic -> Map.entry(
                         "topic " + topic.name(),
-                        new ConfigureTopic(
-                                0, topic.name(), withoutUnshared(topic.clusterWideSettings(), sharedLevel), true)));
+                        new ConfigureTopic(0, topic.name(), sharedSettings(topic, sharedLevel), true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
                 .limit(PAGE_SIZE)
@@ -71,7 +72,14 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 page.size() < PAGE_SIZE ? "" : page.get(PAGE_SIZE - 1).getKey());
     }
 
-    private static TopicSettings withoutUnshared(TopicSettings settings, int sharedLevel) {
+    private static TopicSettings sharedSettings(TopicView topic, int sharedLevel) {
+        TopicSettings settings = topic.clusterWideSettings();
+        if (sharedLevel < Feature.HISTORY_FILES.level()) {
+            // The longest finite retention stands in for forever, which wins the tie once both groups support it.
+            settings = (topic.retainsForever() ? topic.withRetention(TopicLimits.RETENTION_MAX) : topic)
+                    .clusterWideSettings()
+                    .withSizeLimit(Optional.empty());
+        }
         return settings.withReserve(sharedLevel < Feature.RESERVES.level() ? Optional.empty() : settings.reserve())
                 .withMessagePolicy(
                         sharedLevel < Feature.MESSAGE_EXPIRY.level() ? MessagePolicy.NONE : settings.messagePolicy());

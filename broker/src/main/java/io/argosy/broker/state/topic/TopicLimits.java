@@ -5,6 +5,7 @@ import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.TopicRetention;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -20,6 +21,9 @@ public final class TopicLimits {
     public static final Duration RETENTION_MIN = Duration.ofMinutes(1);
 
     public static final Duration RETENTION_MAX = Duration.ofDays(3660);
+
+    /** The retention of a topic whose messages never expire; from feature level 21 on. */
+    public static final Duration RETENTION_FOREVER = TopicRetention.FOREVER;
 
     /** The largest reserve of a topic or namespace, which is also the largest size of the reserve pool. */
     public static final long RESERVE_BYTES_MAX = 16L << 30;

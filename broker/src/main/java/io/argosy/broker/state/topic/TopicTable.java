@@ -11,6 +11,7 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
@@ -400,7 +401,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                         0,
                         command.reserve().map(TopicReserve::bytes).orElse(0L),
                         command.messagePolicy().withoutDefaults(),
-                        /* pinned= */ false),
+                        /* pinned= */ false,
+                        command.sizeLimit().orElse(RetentionSizeLimit.NONE)),
                 command.reserve());
     }
 
@@ -420,7 +422,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 0,
                 settings.reserveBytesOr(0),
                 settings.messagePolicy().withoutDefaults(),
-                /* pinned= */ false);
+                /* pinned= */ false,
+                settings.sizeLimit().orElse(RetentionSizeLimit.NONE));
         TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
             extendListeners.forEach(listener ->
@@ -513,7 +516,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 0,
                 settings.reserveBytesOr(before.reserveBytes()),
                 before.messagePolicy().mergedWith(settings.messagePolicy()),
-                settings.pinned().orElse(before.pinned()));
+                settings.pinned().orElse(before.pinned()),
+                before.sizeLimitAfter(settings, entryTimeMillis));
         if (more > 0) {
             totalQueueCount += more;
             // Let components such as the queue index prepare for the new queues before readers see them.
@@ -691,7 +695,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 topic.retentionGracePeriod(),
                 Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::withoutLimits),
                 topic.messagePolicy(),
-                topic.pinned() ? Optional.of(true) : Optional.empty());
+                topic.pinned() ? Optional.of(true) : Optional.empty(),
+                Optional.of(topic.sizeLimit()).filter(limit -> !limit.equals(RetentionSizeLimit.NONE)));
     }
 
     private static TopicView decode(int topicId, byte[] value) {
@@ -718,6 +723,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.map(TopicSettings::restorableUntilMillis).orElse(0L),
                 settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L),
                 settings.map(TopicSettings::messagePolicy).orElse(MessagePolicy.NONE),
-                settings.flatMap(TopicSettings::pinned).orElse(false));
+                settings.flatMap(TopicSettings::pinned).orElse(false),
+                settings.flatMap(TopicSettings::sizeLimit).orElse(RetentionSizeLimit.NONE));
     }
 }

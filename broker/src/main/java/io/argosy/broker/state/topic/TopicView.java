@@ -3,6 +3,7 @@ package io.argosy.broker.state.topic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
@@ -18,7 +19,7 @@ import java.util.OptionalInt;
  * An immutable snapshot of a topic, as applied on this replica.
  *
  * @param topicId the id assigned at creation, which is never reused in the broker group
- * @param retention the minimum time for which messages are retained
+ * @param retention the minimum time for which messages are retained, or {@link TopicLimits#RETENTION_FOREVER}
  * @param whenFull the policy for when the log is full and the topic has unread messages
  * @param fifoQueueCount the number of queues that message groups are hashed over, or 0 for all. A message group never
  *     moves to an added queue, because new messages could then overtake its older ones
@@ -43,7 +44,8 @@ public record TopicView(
         long restorableUntilMillis,
         long reserveBytes,
         MessagePolicy messagePolicy,
-        boolean pinned) {
+        boolean pinned,
+        RetentionSizeLimit sizeLimit) {
 
     /** Returns the time to live of a new message that has none of its own; 0 if such a message does not expire. */
     public long defaultTtlMillis() {
@@ -66,7 +68,8 @@ public record TopicView(
                         OptionalInt.empty(),
                         changedMillis)
                 .withReserve(Optional.of(TopicReserve.withoutLimits(reserveBytes)))
-                .withMessagePolicy(messagePolicy.asReplacement());
+                .withMessagePolicy(messagePolicy.asReplacement())
+                .withSizeLimit(Optional.of(RetentionSizeLimit.of(sizeLimit.bytes())));
     }
 
     /** Returns whether sends are rejected once the topic's unread messages fill its reserve, or its share if it has none. */
@@ -77,6 +80,27 @@ public record TopicView(
     /** Returns the retention at that time. After it is shortened, the old one applies for a grace period. */
     public Duration retentionAt(long millis) {
         return millis < retentionGracePeriod.untilMillis() ? retentionGracePeriod.retention() : retention;
+    }
+
+    /** Returns whether the retention is set to forever. {@link #retentionAt} also considers the grace period. */
+    public boolean retainsForever() {
+        return retention.equals(TopicLimits.RETENTION_FOREVER);
+    }
+
+    /**
+     * Returns the most bytes that each queue keeps at that time, or {@link Long#MAX_VALUE} if there is no limit. After
+     * the limit is lowered, the old one applies for a grace period.
+     */
+    public long retentionBytesAt(long millis) {
+        return sizeLimit.bytesAt(millis);
+    }
+
+    /** Returns the size limit after the change. */
+    RetentionSizeLimit sizeLimitAfter(TopicSettings change, long entryTimeMillis) {
+        long untilMillis = change.retentionGracePeriod().untilMillis();
+        return change.sizeLimit()
+                .map(wanted -> sizeLimit.changedTo(wanted.bytes(), untilMillis, entryTimeMillis))
+                .orElse(sizeLimit);
     }
 
     /** Returns the grace period in which the previous, longer retention still applies after the change. */
@@ -108,11 +132,35 @@ public record TopicView(
 
     /** Returns a copy with other values for the settings that decide how much space the topic takes. */
     public TopicView withStorageSettings(int newQueueCount, FullLogPolicy newWhenFull, long newReserveBytes) {
+        return withStorageSettings(newQueueCount, newWhenFull, newReserveBytes, retention, sizeLimit);
+    }
+
+    /** Returns a copy with the storage settings that the change specifies. It starts no grace period. */
+    public TopicView withStorageSettings(TopicSettings change) {
+        return withStorageSettings(
+                Math.max(queueCount, change.queueCount().orElse(0)),
+                change.whenFull().orElse(whenFull),
+                change.reserveBytesOr(reserveBytes),
+                change.retention().orElse(retention),
+                change.sizeLimit().orElse(sizeLimit));
+    }
+
+    /** Returns a copy with another retention. It starts no grace period. */
+    public TopicView withRetention(Duration newRetention) {
+        return withStorageSettings(queueCount, whenFull, reserveBytes, newRetention, sizeLimit);
+    }
+
+    private TopicView withStorageSettings(
+            int newQueueCount,
+            FullLogPolicy newWhenFull,
+            long newReserveBytes,
+            Duration newRetention,
+            RetentionSizeLimit newSizeLimit) {
         return new TopicView(
                 name,
                 topicId,
                 newQueueCount,
-                retention,
+                newRetention,
                 newWhenFull,
                 type,
                 permission,
@@ -122,7 +170,8 @@ public record TopicView(
                 restorableUntilMillis,
                 newReserveBytes,
                 messagePolicy,
-                pinned);
+                pinned,
+                newSizeLimit);
     }
 
     TopicView asSoftDeletedUntil(long millis) {
@@ -148,7 +197,8 @@ public record TopicView(
                 deletedUntil,
                 reserveBytes,
                 messagePolicy,
-                pinned);
+                pinned,
+                sizeLimit);
     }
 
     public boolean hasQueue(int queueId) {

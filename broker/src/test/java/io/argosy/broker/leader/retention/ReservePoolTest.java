@@ -8,6 +8,7 @@ import io.argosy.broker.leader.access.NamespaceReserves;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.MessagePolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.RetentionSizeLimit;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.topic.TopicView;
@@ -65,7 +66,8 @@ class ReservePoolTest {
                     deleted ? 1 : 0,
                     reserveBytes,
                     MessagePolicy.NONE,
-                    /* pinned= */ false);
+                    /* pinned= */ false,
+                    RetentionSizeLimit.NONE);
             boolean any = unreadBytes > 0 || sizeIsLowerBound;
             return new TopicBacklog(
                     view,
